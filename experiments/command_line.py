@@ -23,7 +23,7 @@ from experiments.planning.study_file import nearest_name
 from experiments.planning.task import Task, chosen_names
 from experiments.planning.worker_counts import worker_counts as counts_for_cores
 from experiments.problem.design import REPORT_SECONDS
-from experiments.problem.request import FILE_NAME, Request
+from experiments.problem.request import FILE_NAME, Request, earlier_groups
 from experiments.problem.study_text import options_of
 from experiments.running import optimum
 from experiments.running.freshness import write_whole
@@ -209,11 +209,11 @@ def _problem_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ..
     task = replace(task, output=output, deadline=time.monotonic() + budget.left())
     path = output / FILE_NAME
     check_output(output, load_study(path, source=""))
-    if path.exists():
-        request.check_same(path)
+    earlier = earlier_groups(request.line, path) if path.exists() else None
+    if path.exists() and earlier is None:
         print(f"resuming {path} as it stands, with any edits")
         return _with_study(task, replace(load_study(path, outside=True), hosts=hosts), options.only)
-    text = request.text(task.build, output, budget)
+    text = request.text(task.build, output, budget, earlier)
     study = replace(load_study(path, outside=True, source=text), hosts=hosts)
     task = replace(task, studies=(study,), only=chosen_names(options.only, [study]))
     if options.dry_run:
@@ -221,7 +221,7 @@ def _problem_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ..
     else:
         output.mkdir(parents=True, exist_ok=True)
         write_whole(path, text)
-        print(f"wrote {path}, which you may edit")
+        print(f"{'extended' if earlier else 'wrote'} {path}, which you may edit")
     return _with_study(task, study, options.only) if options.command else task
 
 

@@ -16,6 +16,7 @@ import json
 import os
 import subprocess
 import sys
+import textwrap
 import time
 from collections.abc import Callable, Iterator
 from contextlib import chdir, contextmanager
@@ -51,8 +52,10 @@ from experiments.subjects.local_ray import namespace_warning
 from prl.errors import Error
 from prl.launcher import Child, stop_by_signals
 from prl.measuring.estimates import FEWEST
+from prl.modes import with_usual_spelling
 
 ROOT = Path(__file__).resolve().parent.parent
+_WIDTH = 100
 _REPORT = "writing the report"
 # On the reference machine, with the records of the default profile.
 _REPORT_SECONDS = 60.0
@@ -136,10 +139,9 @@ def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Prog
     due = due | {run.record for run in repeats}
     unknown = {run.record for run in runs if run.record in due and not run.estimate_seconds}
     to_go = "the first runs will tell how long it takes" if unknown else f"about {clock(progress.seconds_left())} to go"
-    print(
-        f"profile {task.profile.name} on {machine['cpu']}, {machine['usable_cores']} usable cores: {len(runs)} runs, "
-        f"{sum(run.record not in due for run in runs)} up to date, {to_go}"
-    )
+    where = f"profile {task.profile.name} on {machine['cpu']}, {machine['usable_cores']} usable cores"
+    amount = f"{len(runs)} runs, {sum(run.record not in due for run in runs)} up to date, {to_go}"
+    print(f"{where}: {amount}" if len(f"{where}: {amount}") <= _WIDTH else f"{where}:\n  {amount}")
     if len(task.hosts) > 1 or any(host.hostfile for host in task.hosts):
         hosts = ", ".join(f"{host.name} ({host.cores} cores)" for host in task.hosts)
         print(f"hosts: {hosts}; {sum(bool(run.hosts) for run in runs)} runs span several, and the others stay on the first")
@@ -159,11 +161,10 @@ def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Prog
         for study in (study for study in task.all_studies if study.name in named):
             for reason in dict.fromkeys(study.reasons(task.build).values()):
                 print(f"  some rows of {study.name} are left out: {reason}")
-    if task.outside:
-        for sentence in task.outside.left_out:
-            print(f"  {sentence}")
-        for cell, reason in task.outside.reasons(task.build).items():
-            print(f"  {cell} is not run: {reason}")
+    if task.outside and (reasons := task.outside.reasons(task.build)):
+        cell, reason = next(iter(reasons.items()))
+        others = f" (and {len(reasons) - 1} more rows are not run)" * (len(reasons) > 1)
+        print(textwrap.fill(f"{cell} is not run: {reason}{others}", _WIDTH, initial_indent="  ", subsequent_indent="  "))
     for phase in (RESERVE, _REPORT):
         if seconds := progress.seconds_left({phase}):
             print(f"  {phase}: about {clock(seconds)}")
@@ -306,11 +307,14 @@ def dry_run(task: Task) -> None:
     chosen = [run for stage in stages for run in stage.runs if task.chosen(stage)]
     due = {run.record for run in chosen if not _is_up_to_date(task, run)}
     describe_plan(task, stages, due, _countdown(task, stages, due, slowness(costs)))
+    if task.outside:
+        for cell, reason in list(task.outside.reasons(task.build).items())[1:]:
+            print(f"  {cell} is not run: {reason}")
     for stage in stages:
         for run in stage.runs:
             if run.record in due:
                 where = f", on {len(run.hosts)} hosts" if run.hosts else ""
-                print(f"  {run.title}{where}: {run.shown(task.build.program, sys.executable)}")
+                print(f"  {run.title}{where}: {with_usual_spelling(run.shown(task.build.program, sys.executable))}")
 
 
 def failed_cells(failures: dict[str, str]) -> dict[str, str]:

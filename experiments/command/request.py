@@ -10,6 +10,7 @@ import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Any
 
 from experiments.command.cell import check_reading, check_spelling, has_workers, split_command
 from experiments.machine.build import Build
@@ -17,8 +18,10 @@ from experiments.planning.cells import REPLICATES
 from experiments.problem.design import REPORT_SECONDS
 from experiments.problem.request import check_request, with_request
 from experiments.problem.study_text import Group, Options, study_text, words_of
+from experiments.running.freshness import RecordError, read_json, read_measurement
 from prl.advice.problem import Budget
 from prl.measuring.estimates import FEWEST
+from prl.records import COMMAND
 
 _PLANNED_SHARE = 0.95
 # Stopping a run and reading its reports can take this long, but get at most this share of a short budget.
@@ -38,6 +41,17 @@ def _default_name(command: str) -> str:
     if "-m" in words[:-1] and not scripts:
         scripts = [words[words.index("-m") + 1]]
     return re.sub(r"\W+", "_", Path((scripts or words)[0]).stem)[:40] or "command"
+
+
+def _all_ended_in_time(records: Path) -> bool:
+    """Whether every planned run of the earlier study that was tried ended by itself."""
+    try:
+        plan = read_json(records / "plan.json", "plan")
+        paths = [records / run["record"] for run in plan["runs"] if (records / run["record"]).is_file()]
+        was_stopped = [read_measurement(path, COMMAND).get("stopped") for path in paths]
+    except RecordError:
+        return False
+    return bool(paths) and not any(was_stopped) and not plan["failures"]
 
 
 @dataclass(frozen=True)
@@ -100,7 +114,7 @@ class CommandRequest:
             raise ValueError(f"the budget is too short for {runs} runs: give --budget {needed // 60 + 1:g}m or more")
         return seconds
 
-    def text(self, _build: Build, output: Path, budget: Budget) -> str:
+    def text(self, _build: Build, output: Path, budget: Budget, earlier: dict[str, Any] | None = None) -> str:
         """Nothing is run to size the study. Raises ValueError."""
         commands = self._commands_by_name()
         keys: Options = {"title": f"Benchmark of {', '.join(commands)}"}
@@ -109,6 +123,9 @@ class CommandRequest:
             keys["target_return"] = self.target_return
         shared: Options = {"replicates": REPLICATES, "worker_counts": list(self.worker_counts)}
         shared["run_seconds"] = self._run_seconds(budget)
+        if earlier and _all_ended_in_time(output / "records"):
+            # A longer limit would change nothing, but every run would be repeated for it.
+            shared["run_seconds"] = earlier["commands"]["run_seconds"]
         print(f"to fit the budget, a run is stopped after {shared['run_seconds']} s")
         if self.return_tag:
             shared["return_tag"] = self.return_tag

@@ -171,6 +171,8 @@ class Configuration:
             return build.cuda_reason
         if self.unavailable:
             return str(named_function(self.unavailable)(build, dict(self.options)))
+        if self.learns_on_gpu and not self.program and build.cuda_reason and not build.gpus:
+            return build.cuda_reason
         return "" if self.program else build.reason_refused(dict(self.options))
 
     def as_dict(self) -> dict[str, Any]:

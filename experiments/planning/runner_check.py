@@ -138,7 +138,7 @@ def with_default_options(study: Study, profile: Profile, build: Build) -> Study:
     """The study with each group's defaults, taken from its first cell to keep cells comparable. Raises ValueError."""
     by_group: dict[str, dict[str, str]] = {}
     for cell, run in _first_runs(study, profile, build):
-        if cell.group not in by_group:
+        if cell.group not in by_group and not (cell.learns_on_gpu and build.cuda_reason and not cell.option("network")):
             by_group[cell.group] = _default_options(study, cell, run, build)
     cells = []
     for cell in study.cells:
@@ -175,7 +175,8 @@ def checked(study: Study, profile: Profile, build: Build, records: Path) -> Stud
                     warned_groups.add(cell.group)
         # A cell from the key `modes` is not in the user's file, so its refusal is no mistake of theirs.
         is_listed = any(template.name.endswith(f"-{name}") for name in _listed_names(study, template.group))
-        if sweep and not is_listed and all(cell.name in refused for cell, _ in sweep):
+        lacks_libtorch = template.learns_on_gpu and build.cuda_reason
+        if sweep and not (is_listed or lacks_libtorch) and all(cell.name in refused for cell, _ in sweep):
             raise _mistake(study, template, refused[sweep[0][0].name])
     return replace(study, refused={name: str(refusal) for name, refusal in refused.items()})
 

@@ -25,6 +25,7 @@ from experiments.problem.probe import Probe
 from experiments.problem.sizing import (
     Timings,
     Trainings,
+    basic_modes,
     fit_timings,
     fit_trainings,
     seconds_for_whole_trainings,
@@ -41,6 +42,8 @@ _PLANNED_SHARE = 0.9
 _TIMING_SHARE = 0.4
 # The timings get this share where the usual one has no room for the mode that is most often the fastest.
 _LARGER_TIMING_SHARE = 0.6
+# They get one of these where that has no room for threads, processes and MPI, which precede whole trainings.
+_SHARES_FOR_BASIC_MODES = (0.8, 1.0)
 REPORT_SECONDS = 20.0  # the part of a budget that is kept for the report
 _MOST_NAMES = 4
 
@@ -56,9 +59,7 @@ def _named(modes: Sequence[Mode], kept: Sequence[Mode]) -> str:
     """Names the modes in a phrase, each by the broadest name that fits none of `kept`."""
 
     def names(mode: Mode) -> list[str]:
-        label = " + ".join(mode.words)
-        if mode.weak:
-            label = f"weak scaling of {label}"
+        label = f"weak scaling of {mode.label}" if mode.weak else mode.label
         kind = "weak scaling" if mode.weak else f"{mode.words[-1]} modes"
         return [mode.words[0], kind, label, f"{label} with {mode.workers} workers"]
 
@@ -72,7 +73,7 @@ def _named(modes: Sequence[Mode], kept: Sequence[Mode]) -> str:
 
 def _without_advice(refusal: str) -> str:
     """A refusal without the runner's advice, which concerns options that the study chose and the user did not."""
-    return re.sub(r"[;:] (use|give|add|set|omit|leave|raise|lower)\b[^;]*--.*", "", refusal)
+    return re.sub(r"[;:] (otherwise )?(use|give|add|set|omit|leave|raise|lower)\b[^;]*--.*", "", refusal)
 
 
 def _group(name: str, comment: str, keys: Options, modes: list[Mode], seconds: Callable[[Mode], float]) -> Group:
@@ -167,6 +168,9 @@ class Design:
         }
         if lacks_learner_threads:
             timings, launches = self._timings(modes, _LARGER_TIMING_SHARE)
+        for share in (_LARGER_TIMING_SHARE, *_SHARES_FOR_BASIC_MODES):
+            if not set(basic_modes(self._probe, self._usable(modes))) <= set(timings.modes):
+                timings, launches = self._timings(modes, share)
         training_groups = self._training_groups(modes, launches * timings.pass_seconds)
         if not training_groups:
             timings, launches = self._timings(modes, 1.0)
@@ -229,7 +233,7 @@ class Design:
             seconds = share * self._budget.left(_PLANNED_SHARE)
             timings = fit_timings(self._probe, usable, self._main_place, seconds)
             if not self._ask_about(timings.modes):
-                return timings, timings.launches(seconds)
+                return timings, max(timings.launches(seconds), self._probe.earlier_group("strong")["replicates"])
         raise ValueError(f"no parallel mode can run this problem: {self._refusals[modes[0]]}")
 
     def _remedy(self, modes: list[Mode]) -> str:
@@ -251,7 +255,7 @@ class Design:
             )
             return []
         if cut := [mode for mode in wanted if mode not in trainings.modes]:
-            labels = "; ".join(" + ".join(mode.words) for mode in cut)
+            labels = ", ".join(mode.label for mode in cut)
             self.left_out.append(f"The budget has no room for whole trainings in these modes: {labels}.")
         if trainings.is_shortened:
             size = self._probe.configuration["steps_per_round"]

@@ -14,8 +14,10 @@ from prl.advice.workload import Workload
 from prl.modes import (
     ALL_REDUCE,
     ASYNCHRONOUS,
+    BY_NETWORK,
     INTERPRETER_START_SECONDS,
     LAG_CORRECTION,
+    MESSAGES,
     MODES,
     PLACES,
     SYNCHRONOUS,
@@ -40,6 +42,7 @@ _MPI_START_SECONDS = 0.5
 _GPU_START_SECONDS = 3.0
 _GPU_UPDATE_SECONDS = 2e-3
 _WORDS = {"mpi": "MPI", "hogwild": "Hogwild", "server": "parameter server", "central-inference": "central inference"}
+_WORDS |= {BY_NETWORK.workers: "learner threads", MESSAGES.workers: ALL_REDUCE.workers}
 _WORDS[GPU_LEARNER.workers] = "GPU learner"
 
 
@@ -58,6 +61,11 @@ class Mode:
         """The parts of the mode's label."""
         parts = [self.place] if self.form == SYNCHRONOUS else [self.place, self.form.workers]
         return [_WORDS.get(part, part) for part in parts]
+
+    @property
+    def label(self) -> str:
+        rows = (row for row in MODES if (row.place, row.form) == (self.place, self.form) and not row.spares_a_core)
+        return next((row.label for row in rows), " + ".join(self.words))
 
     def oversubscribed(self, workload: Workload) -> bool:
         """Whether the mode lacks cores. As in the runner, workers that block need none, unless they also learn."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from experiments.criteria.run_traits import are_uneven
 from experiments.machine.build import Build
@@ -30,6 +30,11 @@ class Probe:
     episode_seconds: float | None  # per evaluation episode; None if evaluation failed or took too long
     notes: list[str]
     profile_seconds: float = 0.0  # of a launch that loads the environment and takes a few steps
+    # The groups of the study that is extended, by name. A run is reused only if its options stay the same.
+    earlier: dict[str, Options] = field(default_factory=dict)
+
+    def earlier_group(self, name: str) -> Options:
+        return self.earlier.get(name, {"options": {}, "cells": {}, "replicates": 1})
 
     @property
     def configuration(self) -> Record:

@@ -1,16 +1,20 @@
 """From the command line of `prl reproduce --env` to the study's file in the output folder.
 
-The file's first line holds the request. The same request runs the file as it stands, with any edits.
+The file's first line holds the request. The same request runs the file as it stands, with any edits, and a larger
+budget writes an unedited file anew.
 """
 
 from __future__ import annotations
 
+import hashlib
 import os
 import re
 import shlex
+import tomllib
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import Any
 
 from experiments.machine.build import Build
 from experiments.machine.hosts import Host
@@ -28,6 +32,8 @@ from prl.options import given
 FILE_NAME = "study.toml"
 _FIRST_WORDS = "# Written for: "
 _ADVICE = "# Edit it, and give the same command again. A changed timing is repeated with the rest of its group.\n"
+_SEAL = "# A larger --budget extends this file while it is unedited, which this checksum tells: {}\n"
+_BUDGET = re.compile(r"(?<!\S)--budget (?P<seconds>[\d.e+]+)s\b")
 _PROBING_SHARE = 0.4
 _OF_ONE_RUN = (
     *("--save-policy", "--save-best-policy", "--checkpoint", "--resume", "--trace", "--tensorboard"),
@@ -36,7 +42,44 @@ _OF_ONE_RUN = (
 
 
 def with_request(line: str, study: str) -> str:
-    return f"{_FIRST_WORDS}{line}\n{_ADVICE}{study}"
+    head = f"{_FIRST_WORDS}{line}\n{_ADVICE}"
+    return head + _SEAL.format(hashlib.sha256((head + study).encode()).hexdigest()[:10]) + study
+
+
+def is_of_a_problem(study: str) -> bool:
+    """Whether `prl reproduce --env` wrote this text."""
+    return study.startswith(_FIRST_WORDS) and not study.startswith(f"{_FIRST_WORDS}--command")
+
+
+def _without_budget(line: str) -> tuple[str, float]:
+    """A request's line without its budget, and that budget in seconds. A command in the line may have a budget too."""
+    found = list(_BUDGET.finditer(line))
+    if not found:
+        return line, 0.0
+    return line[: found[-1].start()] + line[found[-1].end() :], float(found[-1]["seconds"])
+
+
+def earlier_groups(request: str, path: Path) -> dict[str, Any] | None:
+    """The groups of the study in `path` if the request extends it, and None if it runs the study as it stands.
+
+    Raises ValueError if it does neither.
+    """
+    text = path.read_text(encoding="utf-8-sig", errors="replace")
+    first, _, rest = text.partition("\n")
+    line = first.removeprefix(_FIRST_WORDS)
+    options, seconds = _without_budget(request)
+    earlier_options, earlier_seconds = _without_budget(line)
+    if options != earlier_options or seconds == earlier_seconds:
+        check_request(request, path)
+        return None
+    if seconds < earlier_seconds:
+        return None
+    if text != with_request(line, rest.split("\n", 2)[-1]):
+        raise ValueError(
+            f"{path} was edited, or written by an earlier release, so a larger budget does not extend it: "
+            "run it as it stands with --study, or give another --output"
+        )
+    return dict(tomllib.loads(text)["groups"])
 
 
 def check_request(request: str, path: Path) -> None:
@@ -94,8 +137,8 @@ class Request:
         """Raises ValueError unless the study in `path` was written for this request."""
         check_request(self.line, path)
 
-    def text(self, build: Build, output: Path, budget: Budget) -> str:
-        """Probes the problem and sizes its study. Raises ValueError."""
+    def text(self, build: Build, output: Path, budget: Budget, earlier: dict[str, Any] | None = None) -> str:
+        """Probes the problem and sizes its study, which extends the `earlier` groups. Raises ValueError."""
         options = dict(self.options)
         if "zoo" in options:
             from prl.zoo import expanded  # it needs PyYAML
@@ -112,6 +155,7 @@ class Request:
         except SlowProblem as slow:
             raise self._too_short(slow) from None
         print(f"a round takes {probed.workload.seconds:.2g} s; checking which modes can run it", flush=True)
+        probed = replace(probed, earlier=earlier or {})
         design = Design(build, self.hosts, probed, budget)
         try:
             groups = design.groups(self.worker_counts)

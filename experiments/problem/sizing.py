@@ -41,7 +41,8 @@ class Timings:
     def rounds(self, weak: bool) -> int:
         asynchronous = any(mode.asynchronous for mode in self.modes if mode.weak == weak)
         fewest = _FEWEST_ASYNCHRONOUS_ROUNDS if asynchronous else _FEWEST_ROUNDS
-        return max(fewest, math.ceil(_TIMED_SECONDS / self.probe.workload.seconds))
+        earlier = self.probe.earlier_group("weak" if weak else "strong")["options"]
+        return max(fewest, int(earlier.get("rounds", math.ceil(_TIMED_SECONDS / self.probe.workload.seconds))))
 
     def turn_rounds(self, weak: bool) -> int:
         """With a single round in a turn, every pause would make asynchronous workers wait for each other."""
@@ -78,11 +79,24 @@ def _against_uneven_steps(probe: Probe, modes: list[Mode], main_place: str) -> l
     return with_most_workers(_with_cores(probe, preferred))[:1]
 
 
+def basic_modes(probe: Probe, modes: list[Mode]) -> list[Mode]:
+    """Threads, processes and MPI, each with the most workers that have cores."""
+    return with_most_workers(_with_cores(probe, [mode for mode in modes if mode.form == SYNCHRONOUS and not mode.weak]))
+
+
+def _was_timed(probe: Probe, mode: Mode) -> bool:
+    """Whether the study that is extended has this timing."""
+    group = probe.earlier_group("weak" if mode.weak else "strong")
+    cell = group["cells"].get(f"{mode.name}-{{workers}}")
+    return cell is not None and mode.workers in cell.get("worker_counts", group["worker_counts"])
+
+
 def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float) -> Timings:
     usable = modes
     kept = _against_uneven_steps(probe, modes, main_place)
     # One row with the GPU is always timed, since no other row says what the device is worth.
     kept += with_most_workers(_with_cores(probe, [mode for mode in modes if mode.form == GPU_LEARNER]))
+    kept += [mode for mode in modes if _was_timed(probe, mode)]
 
     def timings_of(chosen: list[Mode]) -> Timings:
         wanted = {*chosen, *kept}
@@ -103,13 +117,15 @@ def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float
         (FEWEST_LAUNCHES, lambda mode: mode.weak),
         (FEWEST_LAUNCHES, lambda mode: mode.form != SYNCHRONOUS),
     ]
-    # A thread for each network is often the fastest mode that learns the same, so it is the last to be cut.
-    spared = [mode for mode in largest if (mode.place, mode.form) == ("threads", BY_NETWORK)]
+    basic = basic_modes(probe, modes)
+    # A thread for each network is often the fastest mode that learns the same, so it is the last variant to be cut.
+    spared = [*basic, *(mode for mode in largest if (mode.place, mode.form) == ("threads", BY_NETWORK))]
     for launches, is_cut in cuts:
         if timings_of(modes).launches(seconds) < launches:
             modes = [mode for mode in modes if mode in spared or not is_cut(mode)] or modes
-    if timings_of(modes).launches(seconds) < FEWEST_LAUNCHES:
-        modes = [mode for mode in modes if mode not in spared] or modes
+    for fewer in (basic, [mode for mode in basic if mode.place == main_place]):
+        if timings_of(modes).launches(seconds) < FEWEST_LAUNCHES:
+            modes = fewer or modes
     return timings_of(modes)
 
 
@@ -131,6 +147,9 @@ class Trainings:
     def evaluation(self) -> Options:
         named = given(words_of(self.probe.options))
         defaults = evaluation_options(self.rounds, self.episodes)
+        earlier = self.probe.earlier_group("learning")["options"]
+        if earlier.get("steps") == self.rounds * self.probe.configuration["steps_per_round"]:
+            defaults = {key: str(earlier[key]) for key in defaults}
         return {key: named.get(f"--{key}", value) for key, value in defaults.items()}
 
     @property

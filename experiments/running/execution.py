@@ -14,6 +14,7 @@ from datetime import UTC, datetime
 from functools import cache, cached_property, partial
 from itertools import count, groupby, takewhile
 from pathlib import Path
+from string import digits
 from typing import Any
 
 from experiments.command.progress import what_was_read
@@ -351,7 +352,7 @@ class Execution:
             self._warned_of_load = True
             progress.close()
             least = f"{100 * min(high_loads):.0f} %"
-            warn(f"other processes took at least {least} of the cores in {len(high_loads)} timed runs, so timings are unreliable")
+            warn(f"other processes took at least {least} of the cores, so timings are unreliable")
 
     @staticmethod
     def _timeout(run: Run) -> float:
@@ -383,7 +384,10 @@ class Execution:
         if reason:
             self.failures[run.record] = self.failed_cells[run.cell.name] = reason
         progress.finished(run.record, run.title, seconds, share, f"failed: {reason}" if reason else "")
-        if run.record_kind == COMMAND and is_first and not reason:
+        # Two worker counts of a command show whether its steps are those of all workers. More would only fill the screen.
+        sweep = [cell for cell in self._taken if cell.rstrip(digits) == run.cell.name.rstrip(digits)]
+        is_shown = len(sweep) <= 2 or not run.cell.name.rstrip(digits).endswith("-")
+        if run.record_kind == COMMAND and is_first and is_shown and not reason:
             record = read_measurement(self.records / run.record, COMMAND)
             progress.say(f"read from the first run of {run.cell.name}:\n{what_was_read(record)}")
 

@@ -62,4 +62,5 @@ def plan_of(task: Task, stages: list[Stage], execution: Execution, costs: Costs)
         left_out = [postponed_text(execution)] if execution.postponed else []
         document["studies"] = {task.outside.name: _study_entry(task.outside, task.output, left_out)}
         document["only_studies"] = [task.outside.name]
+        document["gpus"] = list(task.build.gpus)
     return document

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import difflib
+import textwrap
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
 from itertools import takewhile
@@ -11,10 +12,15 @@ from typing import Any
 from experiments.planning.study import FOLDER
 from plots.pages import settings
 from plots.pages.run import failure_blocks
+from plots.pages.standard.summary import AmongTables
 from plots.records import RecordSet
-from plots.render.blocks import Block, Bullets, Command, Details, Figure, Heading, Paragraph, Recommendation, Table
-from plots.render.terminal import blocks_for_terminal
-from plots.render.text import Link
+from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Paragraph, Table
+from plots.render.terminal import WIDTH, blocks_for_terminal
+from plots.render.text import Link, plain
+
+
+class Note(Paragraph):
+    """A sentence below the tables. A terminal sets such sentences as a list, which takes fewer lines."""
 
 
 def study_names(plan: dict[str, Any]) -> list[str]:
@@ -79,12 +85,13 @@ def first_page(records: RecordSet, pages: dict[str, list[Block]]) -> list[Block]
 
 
 def page_for_terminal(page: list[Block]) -> str:
-    """The sentences that open a page, and its tables apart from the folded ones."""
-    title, *body = relinked(page, lambda _: False)
+    """The sentences that open a page, and then its tables apart from the folded ones, and its notes."""
+    title, *body = relinked((block for block in page if not isinstance(block, Note)), lambda _: False)
+    opening = list(takewhile(lambda block: not isinstance(block, Heading | Table | Figure), body))
     printed = [title]
-    for block in takewhile(lambda block: not isinstance(block, Heading | Table | Figure), body):
+    for block in opening:
         printed += map(Paragraph, block.items) if isinstance(block, Bullets) else [block]
-    tables = [block for block in body if isinstance(block, Table)]
-    # The tables push the opening off the screen, so the recommendation is repeated below them.
-    advice = [block for block in body if isinstance(block, Recommendation | Command)]
-    return blocks_for_terminal([*printed, *tables, *advice])
+    printed += [block for block in body[len(opening) :] if isinstance(block, Table | AmongTables)]
+    item = textwrap.TextWrapper(WIDTH, initial_indent="- ", subsequent_indent="  ", break_on_hyphens=False)
+    notes = "\n".join(item.fill(plain(block.text)) for block in page if isinstance(block, Note))
+    return "\n\n".join(filter(None, [blocks_for_terminal(printed), notes]))

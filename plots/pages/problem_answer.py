@@ -6,12 +6,12 @@ from collections.abc import Sequence
 
 from experiments.planning.configuration import PLACEHOLDER
 from experiments.running.stored_steps import TIMING_OPTIONS
-from plots.estimates.to_target import ranking_of
+from plots.estimates.to_target import Ranking, ranking_of
 from plots.pages.recommendation import options_of_run, recommendation, train_command
 from plots.pages.standard.groups import Cell, Group, why_undecided, workload_name
 from plots.pages.standard.notes import titles
 from plots.records import Record
-from plots.render.blocks import Block, Recommendation
+from plots.render.blocks import Block, MethodNotes, Recommendation
 from plots.render.text import literal
 
 # A timing switches these off or brings them forward, and a training takes them from the study's own options.
@@ -48,6 +48,13 @@ def _overruled(groups: Sequence[Group], fastest: Cell, study_options: Record) ->
     return []
 
 
+def _seems_contradicted(ranking: Ranking) -> bool:
+    """Whether the table sets a mode clearly apart from the serial run, although the ranking ties the two."""
+    leaders = (ranking.winner, *ranking.tied)
+    speedups = [ranking.rows[cell].speedup for cell in leaders if cell != ranking.baseline]
+    return ranking.baseline in leaders and any(speedup.low > 1 or speedup.high < 1 for speedup in speedups)
+
+
 def problem_answer(groups: Sequence[Group], study_options: Record) -> list[Block]:
     """The answer for the first group in which the workers share one problem."""
     for group in groups:
@@ -67,8 +74,15 @@ def problem_answer(groups: Sequence[Group], study_options: Record) -> list[Block
         for cell in group.having("speedup"):
             labels[cell.name] = literal(cell.title + (", oversubscribed" if cell.oversubscribed else ""))
         text = recommendation(group.records, ranking, labels)
+        if _seems_contradicted(ranking):
+            text += " This allows for the number of modes compared, which the table's narrower intervals do not."
+        fastest = max(speedups, key=lambda speedup: speedup.value)
+        if fastest.value > 1 and (reason := ranking.excluded.get(fastest.subject)):
+            text += f" The most steps/s came from **{titles([group.known[fastest.subject]])}**, "
+            text += f"but a mode is not ranked if {reason}."
+        unranked = []
         for reason in dict.fromkeys(ranking.excluded.values()):
             cells = [group.known[name] for name, why in ranking.excluded.items() if why == reason]
-            text += f" A mode is not ranked if {reason}: {titles(cells)}."
-        return [Recommendation(text), *_command(group, ranking.winner, study_options)]
+            unranked.append(f"A mode is not ranked if {reason}: {titles(cells)}.")
+        return [Recommendation(text), *_command(group, ranking.winner, study_options), MethodNotes(tuple(unranked))]
     return []

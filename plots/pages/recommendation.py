@@ -15,12 +15,16 @@ from plots.render.formats import with_interval
 from plots.render.terminal import WIDTH
 from plots.render.text import literal
 from prl.measuring.estimates import FEWEST
+from prl.modes import with_usual_spelling
 
 # A checkout has no `prl` on the PATH, and an installed package has no build folder.
 _PROGRAM = "build/prl" if (ROOT / "Makefile").is_file() else "prl"
+_MOST_TIED = 3
 
 
 def _with_tied(text: str, labels: Sequence[str]) -> str:
+    if len(labels) > _MOST_TIED + 1:
+        labels = [*labels[:_MOST_TIED], f"{len(labels) - _MOST_TIED} more"]
     return f"{text} Tied with it: {'; '.join(labels)}." if labels else f"{text} No other ranked mode is tied with it."
 
 
@@ -58,7 +62,7 @@ def train_command(options: Options, program: str = _PROGRAM) -> Command:
     lines = [f"{program} train"]
     for name, given in options.items():
         for value in given if isinstance(given, list) else [str(given)]:
-            option = shlex.join([f"--{name}", value])
+            option = with_usual_spelling(shlex.join([f"--{name}", value]))
             if len(f"  {lines[-1]} {option} \\") > WIDTH:
                 lines[-1] += " \\"
                 lines.append(" ")

@@ -39,6 +39,10 @@ def _all(blocks: Sequence[Block], kind: type[_Kind]) -> list[_Kind]:
     return [block for block in blocks if isinstance(block, kind)]
 
 
+def is_of_stopwatch(block: Block) -> bool:
+    return isinstance(block, Table) and ".stopwatch_" in block.id
+
+
 def _folded(blocks: Sequence[Block]) -> list[Block]:
     """One fold under each heading. That of a subsection also names its section."""
     section = "The main experiment"
@@ -59,15 +63,20 @@ def _folded(blocks: Sequence[Block]) -> list[Block]:
     return folds
 
 
-def shaped(section: Sequence[Block], figure: str = "", table: str = "") -> Shape:
-    """The first question counts. Where the named figure or table is missing, the first one takes its place."""
+def shaped(section: Sequence[Block], figure: str = "", table: str | None = "") -> Shape:
+    """The first question counts. Where the named figure or table is missing, the first one takes its place.
+
+    If `table` is None, all tables are folded.
+    """
     figures = sorted(_all(section, Figure), key=lambda block: block.name != figure)
-    tables = [block for block in _all(section, Table) if without_rows_not_run([block])]
+    tables = [block for block in _all(section, Table) if table is not None and without_rows_not_run([block])]
     tables.sort(key=lambda block: block.id != table)
     shown: list[Block] = [*figures[:1], *tables[:1]]
     # An open table of speedups is followed by the table that says what limits them.
     explanations = [block.id.removesuffix(".speedup") + ".losses" for block in tables[:1]]
-    shown += [block for block in tables[1:] if block.id in explanations or ".stopwatch_" in block.id]
+    shown += [block for block in tables[1:] if block.id in explanations or is_of_stopwatch(block)]
+    if tables and is_of_stopwatch(tables[0]):
+        shown.sort(key=lambda block: isinstance(block, Figure))
     sentences = tuple(item for block in _all(section, Answer) for item in block.items)
     answer = Answer(sentences or ("These records do not answer this question.",))
     advice: list[Block] = [block for block in section if isinstance(block, Recommendation | Command)]

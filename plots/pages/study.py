@@ -12,25 +12,30 @@ from experiments.planning.page import Outline
 from experiments.planning.study import Study
 from plots.pages.amendments import amendment_table
 from plots.pages.answers import stated_claims
+from plots.pages.chosen import Note, page_for_terminal
 from plots.pages.not_run import not_run_blocks, without_rows_not_run
 from plots.pages.outline import findings
 from plots.pages.overview import earlier_release
 from plots.pages.run import failed_check_blocks
 from plots.pages.section import section_blocks
-from plots.pages.shape import shaped
+from plots.pages.shape import is_of_stopwatch, shaped
 from plots.pages.stale import stale_blocks
+from plots.pages.standard.groups import Group, groups_of
+from plots.pages.standard.summary import summary_blocks
 from plots.pages.verdict_table import verdict_cell, verdict_table, with_reason_column
 from plots.render.blocks import (
     Answer,
     Block,
     Bullets,
     Caveat,
+    Command,
     Details,
     Heading,
     Listing,
     MethodNotes,
     Paragraph,
     Question,
+    Recommendation,
     Row,
     Table,
 )
@@ -42,6 +47,11 @@ from plots.verdicts.evidence import Judged
 from plots.verdicts.material import Material
 
 _INTERVALS = "Unmarked brackets hold 95 % intervals. n counts seeds or timings; a ratio uses only those with a pair."
+_MOST_ROWS = 14
+_FEWEST_ROWS = 8
+# A command prints up to 80 lines. The others are for its plan, the warnings on the machine, and the page's path.
+_PRINTED_LINES = 64
+_LINES_FOR_NOTES = 9
 
 
 @dataclass(frozen=True)
@@ -137,6 +147,53 @@ def _opening(material: Material, study: Study, outline: Outline, claims: list[Ju
     return [*blocks, Answer(tuple(sentences)), MethodNotes((*outline.method, _INTERVALS))]
 
 
+def _lines(blocks: list[Block]) -> int:
+    return len(page_for_terminal(blocks).splitlines())
+
+
+def _short_answer(opening: list[Block]) -> list[Block]:
+    """The first recommendation with its command, or else the findings. A warning in bold concerns all tables."""
+    advice = [block for block in opening if isinstance(block, Recommendation | Command)][:2]
+    advice[1:] = [block for block in advice[1:] if isinstance(block, Command)]
+    warnings = [block for block in opening if isinstance(block, Caveat) and block.text.startswith("**")]
+    return [*(advice or (block for block in opening if isinstance(block, Answer))), *warnings]
+
+
+def _printed_summary(top: list[Block], groups: list[Group], answer: str, further: list[Block]) -> list[Block]:
+    """The three tables with as many rows as fit a terminal, and then those of the `further` blocks that fit too."""
+    for rows in range(_MOST_ROWS, _FEWEST_ROWS - 1, -1):
+        printed = [*top, *summary_blocks(groups, answer, rows)]
+        if _lines(printed) <= _PRINTED_LINES - _LINES_FOR_NOTES:
+            break
+    pointer = Note("The page has figures, every row, and the remarks on each.")
+    for block in further:
+        if _lines([*printed, block, pointer]) <= _PRINTED_LINES:
+            printed.append(block)
+        elif isinstance(block, Note):
+            pointer = Note("The page has more warnings and notes, and also figures and every row.")
+    return [*printed, pointer]
+
+
+def _summarised(groups: list[Group], top: list[Block], section: list[Block]) -> tuple[list[Block], list[Block]]:
+    """How the page of a user's study begins, and what the terminal prints."""
+    opening = shaped(section).opening
+    short = _short_answer(opening)
+    answer = " ".join(
+        " ".join(block.items) if isinstance(block, Answer) else getattr(block, "text", "") for block in short
+    )
+    rest = [block for block in opening if block not in short]
+    # The findings answer the study's question, so they stay together.
+    rest.sort(key=lambda block: isinstance(block, Question | Answer))
+    if isinstance(rest[-1], Question):
+        short.insert(0, rest.pop())
+    standard = (f"{groups[0].study}.settings", *(f"{group.study}.{group.name}." for group in groups))
+    own_tables = [block for block in section if isinstance(block, Table) and not block.id.startswith(standard)]
+    notes = [Note(block.text) for block in rest if isinstance(block, Caveat | Recommendation)]
+    top = [top[0], *short, *top[1:]]
+    shown = [*top, *summary_blocks(groups, answer, _MOST_ROWS), *rest]
+    return shown, _printed_summary(top, groups, answer, [*notes, *without_rows_not_run(own_tables)])
+
+
 def build_page(material: Material, amendments: Amendments, study: Study) -> StudyPage:
     claims = [claim for claim in material.claims if claim.id in study.by_id]
     section = study_section(material, amendments, study)
@@ -148,25 +205,31 @@ def build_page(material: Material, amendments: Amendments, study: Study) -> Stud
     evidence = [block for claim in claims for block in claim_section(material, amendments, claim)]
     not_run = not_run_blocks([*section, *evidence])
     shape = shaped(section, outline.figure, outline.table)
-    top = [
-        Heading(1, literal(study.title)),
-        *shape.opening,
-        *earlier_release(material),
-        *stale_blocks(material.records, study.name),
-        *not_run,
-    ]
-    shown = [*top, *shape.results, *shape.method, *_commands(material, study)]
+    title = Heading(1, literal(study.title))
+    age = [*earlier_release(material), *stale_blocks(material.records, study.name)]
+    top = [title, *shape.opening, *age]
+    is_users = isinstance(study, StoredStudy) and outline == Outline()
+    groups = groups_of(material.records.as_measured(study.name), study.name) if is_users else []
+    if any(map(is_of_stopwatch, shape.results)):
+        shown = [*top, *shape.results, *not_run]
+        printed = list(shown)
+    elif groups:
+        shown, printed = _summarised(groups, [title, *age], section)
+        shape = shaped(section, table=None)
+        shown += shape.results
+    else:
+        shown = [*top, *not_run, *shape.results]
+        tables = [block for block in without_rows_not_run(section) if isinstance(block, Table)]
+        printed = [*top, *not_run, *(tables if outline == Outline() else shape.results)]
+    shown += [*shape.method, *_commands(material, study)]
     if shape.further:
         shown += [Heading(2, "Further results"), *shape.further]
     if claims:
         shown += [Heading(2, "Claims"), *without_rows_not_run(evidence)]
     shown.append(Bullets((Link("Back to the overview", "../report"),)))
     amended = [amendment_table(name, amendments[name]) for name in study.by_id if name in amendments]
-    # Nobody has chosen a table for a user's study, so the terminal gets those of speed, learning and communication.
-    tables = [block for block in without_rows_not_run(section) if isinstance(block, Table)]
-    printed = tables if outline == Outline() else shape.results
     shown = list(map(with_reason_column, shown))
-    return StudyPage(shown, [*section, *evidence, *amended, *not_run], [*top, *printed])
+    return StudyPage(shown, [*section, *evidence, *amended, *not_run], printed)
 
 
 def study_page(material: Material, amendments: Amendments, study: Study) -> list[Block]:

@@ -1,10 +1,14 @@
 """The page of a study with a learner on the GPU, measured on the stand-in."""
 
 import json
+from dataclasses import replace
 
+import pytest
+from program import PRL
 from stand_in import STAND_IN
 
 from experiments import reproduce
+from experiments.machine.build import describe_build
 from plots import report
 
 STUDY = """
@@ -42,3 +46,15 @@ def test_a_gpu_row_gets_a_speedup_without_losses_and_a_stand_in_gets_nothing(tmp
     assert "mine.speedup" in comparisons_of("cuda") and not of_cores & comparisons_of("cuda")
     page = (output / "report.md").read_text()
     assert "GPU learner" in page and "also differ" not in page
+
+
+@pytest.mark.parametrize("gpus", [(), ("A100",)])
+def test_a_gpu_row_is_not_run_where_the_build_cannot_run_it(tmp_path, monkeypatch, gpus):
+    build = describe_build(PRL)
+    if not build.cuda_reason:
+        pytest.skip("this build can learn on a GPU")
+    monkeypatch.setattr("experiments.command_line.describe_build", lambda _: replace(build, gpus=gpus))
+    (tmp_path / "mine.toml").write_text(STUDY.replace(", only_with_gpu = true", ""))
+    words = ["--study", str(tmp_path / "mine.toml"), "--prl", str(PRL), "--output", str(tmp_path / "out")]
+    task = reproduce.load_task(reproduce.parse_arguments(words))
+    assert list(task.outside.reasons(task.build)) == ["mine.modes-cuda"]

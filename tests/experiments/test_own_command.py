@@ -242,3 +242,13 @@ def test_the_measuring_program_starts_without_the_import_path_that_prl_reproduce
     monkeypatch.delenv("PYTHONPATH", raising=False)
     command = [*import_settings(PROGRAM), sys.executable, *PROGRAM[1:], "--help"]
     assert subprocess.run(command, cwd=tmp_path, capture_output=True, check=False).returncode == 0
+
+
+@pytest.mark.parametrize("was_stopped", [False, True])
+def test_a_larger_budget_repeats_the_runs_only_if_their_time_limit_stopped_one(call, capsys, was_stopped):
+    assert call("--command", trainer(1), "--budget", "1m") == 0
+    path = next(Path("out/records").glob("study.*.json"))
+    path.write_text(json.dumps(json.loads(path.read_text()) | {"stopped": was_stopped}))
+    capsys.readouterr()
+    assert call("--command", trainer(1), "--budget", "2m", "--dry-run") == 0
+    assert (" 0 up to date" in capsys.readouterr().out) == was_stopped

@@ -14,7 +14,8 @@ from experiments.planning.study import load_study
 from experiments.problem import design, probe, request
 from experiments.problem.probe import Probe
 from experiments.problem.study_text import Group, options_of, study_text
-from experiments.reproduce import Costs, load_task, parse_arguments
+from experiments.reproduce import Costs, describe_plan, load_task, parse_arguments
+from experiments.running.progress import Progress
 from prl.advice.problem import Budget
 from prl.advice.workload import Workload
 from prl.options import typed
@@ -225,3 +226,23 @@ def test_a_short_budget_is_refused_with_its_cause_and_a_budget_that_does(slow_ta
     assert ("--steps-per-round" in str(refusal.value)) == blames_the_round
     (budget,) = re.findall(r"--budget (\w+)", str(refusal.value))
     assert runs_of(slow_task_for(budget, *costs))
+
+
+@pytest.mark.parametrize("cores", [2, 64])
+def test_a_short_budget_times_the_basic_modes_first_and_its_plan_is_short(task_for, monkeypatch, capsys, cores):
+    monkeypatch.setenv("PRL_ASSUME_CORES", str(cores))
+    task = task_for("--budget", "30s")
+    plain = {run.cell.option("collect") for run in runs_of(task) if len(run.cell.name.split("-")) == 3}
+    assert {"threads", "processes", "mpi"} <= plain
+    describe_plan(task, task.stages(Costs()), set(), Progress({}))
+    lines = [line for line in capsys.readouterr().out.splitlines() if str(task.output) not in line]
+    assert len(lines) <= 7 and max(map(len, lines)) <= 100
+
+
+def test_a_larger_budget_extends_an_unedited_study_and_keeps_its_runs(task_for, monkeypatch):
+    before = {run.record for run in runs_of(task_for("--budget", "30s"))}
+    faster = replace(WORKLOAD, collect_seconds=0.02, learn_seconds=0.1)
+    monkeypatch.setattr(request, "probe", lambda _, options, *__: Probe(options, faster, 49, False, 0.001, []))
+    task = task_for("--budget", "45s")
+    assert {record for record in before if ".strong-" in record} < {run.record for run in runs_of(task)}
+    assert task_for("--budget", "30s").outside.source == task.outside.source == task.outside.path.read_text()

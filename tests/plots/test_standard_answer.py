@@ -57,7 +57,7 @@ def test_many_groups_get_three_sentences_with_one_on_learning_and_every_table_ma
     assert len(sentences) == 3 and "6 of 6" in sentences[-1]
     assert not any(". " in sentence for sentence in sentences)
     rows = page_of(study, records)[1]["mine.d.speedup"].rows
-    assert [row.cells[0] for row in rows if "(f)" in row.cells[0]] == ["MPI + all-reduce (f)"]
+    assert [row.cells[0] for row in rows if "(f)" in row.cells[0]] == ["all-reduce MPI messages (f)"]
 
 
 def test_rivals_that_tie_are_named_together_and_none_is_named_while_the_baseline_is_unbeaten():

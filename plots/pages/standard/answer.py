@@ -25,7 +25,7 @@ def _outcome(group: Group, race: Fastest, beat: str) -> str:
     if race.winner:
         return f"{names[0]} {beat} each of its rivals"
     if len(names) > 1:
-        choice = f"the one to use is {literal(group.known[race.simplest].title)}"
+        choice = f"the simplest is {literal(group.known[race.simplest].title)}"
         return f"{listed(names)} were tied, and no other configuration clearly {beat} these; {choice}"
     baseline = literal(group.known[race.speedup.baseline].title)
     return f"No configuration clearly {beat} {listed(names, 'or') or baseline}"

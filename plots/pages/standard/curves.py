@@ -31,6 +31,7 @@ class Curve:
     baseline: str
     baseline_workers: int
     points: tuple[Point, ...]  # by ascending workers, without the baseline
+    label: str = ""  # `mode` as pages name it
 
 
 def _by_hosts(points: list[Point]) -> list[list[Point]]:
@@ -49,15 +50,14 @@ def curves_of(group: Group) -> list[Curve]:
         if speedup := cell.estimates.get("speedup"):
             efficiency = cell.estimates.get("efficiency")
             point = Point(cell.workers, cell.hosts, speedup, efficiency, cell.estimates["throughput"])
-            by_mode[cell.label, speedup.baseline].append(point)
+            by_mode[cell.study_label, cell.label, speedup.baseline].append(point)
     curves = []
-    for (label, baseline), points in by_mode.items():
+    for (mode, label, baseline), points in by_mode.items():
         first = group.known[baseline].workers
         for line in _by_hosts(points):
-            mode = label + hosts_suffix(point.hosts for point in line)
-            curves.append(
-                Curve(group.study, group.name, group.title, group.scaling, mode, baseline, first, tuple(line))
-            )
+            hosts = hosts_suffix(point.hosts for point in line)
+            of_group = (group.study, group.name, group.title, group.scaling)
+            curves.append(Curve(*of_group, mode + hosts, baseline, first, tuple(line), label + hosts))
     return curves
 
 

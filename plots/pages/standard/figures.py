@@ -105,7 +105,7 @@ def _draw_scaling(speedup: Axes, efficiency: Axes, group: Group, curves: Sequenc
     for index, curve in enumerate(curves):
         cells = [group.known[point.speedup.subject] for point in curve.points]
         # Hollow marks tell which points are oversubscribed.
-        label = legend_label(_with_caveats(curve.mode, group, "speedup", cells).replace(f", {_CAVEATS['o']}", ""))
+        label = legend_label(_with_caveats(curve.label, group, "speedup", cells).replace(f", {_CAVEATS['o']}", ""))
         look: dict[str, Any] = {"color": _COLOURS[index % len(_COLOURS)], "marker": MARKERS[index % len(MARKERS)]}
         look |= {"label": label, "linestyle": "dashed" if curve.points[0].hosts > 1 else "solid"}
         draw_curve(speedup, curve, {point.workers: point.speedup for point in curve.points}, **look)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
@@ -23,7 +24,7 @@ from plots.records import Record, RecordSet
 from plots.render.formats import percent
 from prl.machine_load import RUN_LIMIT
 from prl.measuring.estimates import FEWEST
-from prl.modes import network_name
+from prl.modes import FIVE_MODES, MODES, network_name
 from prl.records import COMMAND, has_unit, return_key
 
 _LEAST_REPORTED_SHARE = 1 / 3
@@ -52,11 +53,14 @@ class Cell:
     has_clear_loss: bool = False  # whether its pairs agree on the largest loss
     is_command: bool = False
     csv_label: str = ""  # where it differs from the label, since programs select the rows of CSV files by it
+    study_label: str = ""  # the label before it gave way to the mode's name, which the other CSV files keep
+    mode: str = ""  # the name of its mode in prl.modes, if that has it
 
     @property
     def title(self) -> str:
         hosts = f" on {self.hosts} hosts" if self.hosts > 1 else ""
-        if self.is_command and self.settings.get("workers") == "1":
+        is_parallel_mode = self.workers == 1 and any(row.label == self.label == self.mode for row in MODES)
+        if is_parallel_mode or (self.is_command and self.settings.get("workers") == "1"):
             return f"{self.label} (1 worker)"
         return f"{self.label} ({self.workers} workers{hosts})" if self.workers > 1 else self.label
 
@@ -246,6 +250,22 @@ def _mode(settings: dict[str, Any]) -> str:
     return " + ".join(filter(None, parts))
 
 
+def _listed_mode(settings: dict[str, Any]) -> str:
+    """The name of the mode in prl.modes, or '' for a rarer one."""
+    words = _mode(settings)
+    if words.endswith("GPU learner") and words.count("+") == 1:
+        return FIVE_MODES["gpu"]
+    for row in MODES:
+        options = row.options
+        is_like = words == _mode(options | {"learner_threads": int(options.get("learner-threads", 1))})
+        # Only the way of the all-reduce tells MPI's two rows apart.
+        way_fits = row.place != "mpi" or settings.get("all-reduce") == options.get("all-reduce")
+        shards_fit = "shards" not in options or str(settings.get("shards")) == options["shards"]
+        if is_like and way_fits and shards_fit and not row.spares_a_core:
+            return row.label
+    return ""
+
+
 def _planned(records: RecordSet, name: str) -> dict[str, Any]:
     """The cell's entry in the plan. Early plans lack `workers` and the other fields that follow from the options."""
     stored: dict[str, Any] = records.plan["cells"][name]
@@ -268,7 +288,24 @@ def _cell(records: RecordSet, name: str, estimates: dict[str, Measured], target:
     settings = {key: value for key, value in options.items() if key not in implied}
     hosts = hosts_of(record) if record else planned["hosts"]
     has_clear_loss = bool(agreed_loss(records, estimates))
-    return Cell(name, _mode(actual), actual["workers"], hosts, settings, runs, estimates, target, has_clear_loss)
+    cell = Cell(name, _mode(actual), actual["workers"], hosts, settings, runs, estimates, target, has_clear_loss)
+    return replace(cell, mode=_listed_mode(actual))
+
+
+def _with_names_of_modes(cells: list[Cell], plain_labels: list[str]) -> list[Cell]:
+    """A label that only describes the mode gives way to the mode's name, unless two rows would then share a title."""
+
+    def words(text: str) -> set[str]:
+        return set(re.findall(r"\w+", text.lower()))
+
+    renamed = []
+    for cell, plain in zip(cells, plain_labels, strict=True):
+        is_described = cell.mode and words(cell.label) <= words(f"{cell.mode} {plain} {cell.workers}")
+        renamed.append(replace(cell, label=cell.mode) if is_described else cell)
+    titles = Counter((cell.label, cell.workers, cell.hosts) for cell in renamed)
+    shared = {label for (label, _, _), count in titles.items() if count > 1}
+    pairs = zip(cells, renamed, strict=True)
+    return [replace(old if new.label in shared else new, study_label=old.label) for old, new in pairs]
 
 
 def _with_page_labels(cells: list[Cell], prefix: str) -> list[Cell]:
@@ -278,7 +315,8 @@ def _with_page_labels(cells: list[Cell], prefix: str) -> list[Cell]:
         settings = {key: value for key, value in cell.settings.items() if (key, value) != ("all-reduce", "auto")}
         plain.append(replace(cell, settings=settings))
     pairs = zip(_told_apart(cells, prefix), _told_apart(plain, prefix), strict=True)
-    return [replace(cell, label=shown.label, csv_label=cell.label) for cell, shown in pairs]
+    labelled = [replace(cell, label=shown.label, csv_label=cell.label) for cell, shown in pairs]
+    return _with_names_of_modes(labelled, [cell.label for cell in cells])
 
 
 def _told_apart(cells: list[Cell], prefix: str) -> list[Cell]:
@@ -330,8 +368,8 @@ def groups_of(records: RecordSet, study: str) -> list[Group]:
         cells = _with_page_labels(
             [known[name] for name in shown if planned[name]["group"] == group], f"{study}.{group}-"
         )
-        labels = [cell.label for cell in cells]
-        cells.sort(key=lambda cell: (labels.index(cell.label), cell.hosts, cell.workers))
+        labels = [cell.study_label for cell in cells]
+        cells.sort(key=lambda cell: (labels.index(cell.study_label), cell.hosts, cell.workers))
         known.update((cell.name, cell) for cell in cells)
         first = planned[cells[0].name]
         groups.append(

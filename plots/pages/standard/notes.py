@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
 from typing import Any
 
 from experiments.command.progress import UNIT_ADVICE
@@ -164,22 +165,32 @@ def _changes(cell: Cell, baseline: Cell) -> Iterator[str]:
             yield f"{key} is {ours} instead of {theirs}"
 
 
-def remarks_table(group: Group, lists_missing: bool) -> list[Table]:
-    """Without `lists_missing`, the page omits the rows that did not run, and only sums up their reasons."""
+def _title_in_csv(cell: Cell) -> str:
+    return replace(cell, label=cell.study_label or cell.label, mode="").title
+
+
+def _remark_rows(group: Group, lists_missing: bool, title: Callable[[Cell], str]) -> tuple[Row, ...]:
     rows = []
     for cell in group.cells:
         baseline = group.known.get(cell.baseline, cell)
-        name = literal(baseline.title if baseline in group.cells else baseline.name) if cell.baseline else NOTHING
+        name = literal(title(baseline) if baseline in group.cells else baseline.name) if cell.baseline else NOTHING
         is_usual = not cell.baseline or (len(group.baselines) == 1 and baseline in group.cells)
         if not cell.runs:
             # The reasons are literal already.
             reason = group.records.missing.get(cell.name, "no record").rstrip(".")
-            rows.append(Row((titles([cell]), name, f"not run: {reason}"), measured=lists_missing))
+            rows.append(Row((literal(title(cell)), name, f"not run: {reason}"), measured=lists_missing))
         elif (remarks := [*_changes(cell, baseline), *_remarks(group, cell)]) or not is_usual:
-            rows.append(Row((titles([cell]), name, literal("; ".join(remarks)) or NOTHING)))
+            rows.append(Row((literal(title(cell)), name, literal("; ".join(remarks)) or NOTHING)))
+    return tuple(rows)
+
+
+def remarks_table(group: Group, lists_missing: bool) -> list[Table]:
+    """Without `lists_missing`, the page omits the rows that did not run, and only sums up their reasons."""
+    rows = _remark_rows(group, lists_missing, lambda cell: cell.title)
     title = f"Remarks on single configurations ({literal(group.title)})"
     columns = ("configuration", "baseline", "remarks")
-    return [Table(f"{group.study}.{group.name}.remarks", title, columns, tuple(rows))] if rows else []
+    data = Table("", "", columns, _remark_rows(group, lists_missing, _title_in_csv))
+    return [Table(f"{group.study}.{group.name}.remarks", title, columns, rows, data=data)] if rows else []
 
 
 def warnings_table(records: RecordSet, study: str) -> list[Table]:

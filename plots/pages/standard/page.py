@@ -17,6 +17,7 @@ from plots.pages.problem_answer import problem_answer
 from plots.pages.standard import commands, figures, losses, notes, stopwatch, tables
 from plots.pages.standard.answer import answer
 from plots.pages.standard.groups import Group, groups_of, is_standard, load_warning, unbeaten
+from plots.pages.standard.summary import why_not_run
 from plots.records import RecordSet
 from plots.render.blocks import (
     Answer,
@@ -37,7 +38,6 @@ from plots.studies import Stated
 from plots.tables.declared import filled_table
 
 _QUESTION = "How fast does each configuration run, and how well does it learn?"
-_MISSING = "Some configurations have no results. The tables of remarks name them, and give the reasons."
 _WARNED = "Some **runs gave warnings**, which the table 'Warnings of the runs' lists."
 
 
@@ -64,8 +64,8 @@ def _opening(study: Study, records: RecordSet, groups: Sequence[Group]) -> list[
     busy = load_warning(records, (cell.name for group in groups if group.timed for cell in group.cells))
     warnings = [f"**{busy}**"] if busy else []
     warnings += [warning for group in groups for warning in notes.limits(group)]
-    if stored and not all(cell.runs for group in groups for cell in group.cells):
-        warnings.append(_MISSING)
+    if stored:
+        warnings += why_not_run(groups)
     if stored and notes.warnings_table(records, study.name):
         warnings.append(_WARNED)
     warnings += map(literal, stored.get("left_out", ()))
@@ -110,6 +110,8 @@ def _method(groups: Sequence[Group], beside_stopwatch: bool) -> Iterator[str]:
             yield "These records lack start times, so they do not show whether the runs of a pair took turns."
     if any("turns" in cell.record for cell in compared):
         yield "Where the runs stayed alive and took short turns, a speedup is the geometric mean of its pairs."
+    if any(cell.mode == "GPU" for group in groups for cell in group.measured):
+        yield "The row GPU collects its rollouts on the CPU, and has a GPU learner."
     if any(group.with_losses for group in groups):
         yield losses.METHOD
     if any(group.scaling == "weak" for group in groups):

@@ -17,10 +17,9 @@ from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label
 from plots.pages.standard.figures import DASHES
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
-from plots.pages.standard.tables import Column, estimate_column, held_seeds
+from plots.pages.standard.tables import Column, estimate_column, held_seeds, whole_with_interval
 from plots.render.blocks import Block, Figure, MethodNotes, Row, Table
-from plots.render.cells import unreached_cell
-from plots.render.formats import NOTHING, inline, number, percent, whole, whole_interval, with_interval
+from plots.render.formats import NOTHING, number, percent, whole, with_interval
 from plots.render.text import literal
 
 _CURVE_POINTS = 200
@@ -37,10 +36,6 @@ _METHOD = (
     "Communication is that of worker 0. What threads and processes read in place counts as bytes, but takes no "
     "transfer time apart from waking them. Gradients between threads are not counted.",
 )
-
-
-def _whole_with_interval(estimate: Measured) -> str:
-    return unreached_cell(estimate) or inline(whole(estimate.value), whole_interval(estimate))
 
 
 def _is_identical(cell: Cell) -> str:
@@ -65,7 +60,7 @@ _TABLES: dict[str, tuple[str, list[Column]]] = {
     "convergence": (
         "Convergence: steps to the target, and the mean return at the end",
         [
-            estimate_column("steps", "held_steps", _whole_with_interval),
+            estimate_column("steps", "held_steps", whole_with_interval),
             estimate_column("seeds that got there", "held_share", held_seeds),
             estimate_column("final return", "last_return", lambda final: whole(final.value)),
             ("bitwise as the baseline", _is_identical),
@@ -101,7 +96,7 @@ def _table(groups: Sequence[Group], part: str) -> list[Block]:
         for cell in cells:
             texts = [text(cell) for _, text in columns]
             rows.append(Row((literal(_label(cell)), texts[0] if cell.runs else "not run", *texts[1:])))
-            row: dict[str, object] = {"group": group.name, "configuration": cell.label, "workers": cell.workers}
+            row: dict[str, object] = {"group": group.name, "configuration": cell.study_label, "workers": cell.workers}
             for comparison in COMPARISONS_BY_TABLE[name]:
                 row |= estimate_fields(comparison, cell.estimates.get(comparison))
             fields.append(row)

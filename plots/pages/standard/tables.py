@@ -19,16 +19,26 @@ from plots.pages.standard.groups import Cell, Group, load_warning, unbeaten, wor
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.render.cells import Bounds, Format, WithBounds, number_cell
+from plots.render.cells import Bounds, Format, WithBounds, number_cell, unreached_cell
 from plots.render.data import INTERVAL
-from plots.render.formats import NOTHING, figure_of, interval, number, percent, percent_interval, whole
+from plots.render.formats import (
+    NOTHING,
+    figure_of,
+    inline,
+    interval,
+    number,
+    percent,
+    percent_interval,
+    whole,
+    whole_interval,
+)
 from plots.render.text import literal, plain
 from prl.records import return_key
 from prl.statistics import Estimate
 
 Column = tuple[str, Callable[[Cell], str]]
 # A table carries its caveats, since a terminal or a paper shows it without the page's notes.
-_MARKS = {
+MARKS = {
     "o": "oversubscribed rows, whose busy workers outnumber the cores and show nothing about scaling",
     "e": "an emulated step cost or network link",
     "u": "different work, with more or fewer updates per step",
@@ -71,6 +81,10 @@ def _with_interval(heading: str, comparison: str) -> list[Column]:
     return [estimate_column(heading, comparison, _value), estimate_column(INTERVAL, comparison, _bounds)]
 
 
+def whole_with_interval(estimate: Measured) -> str:
+    return unreached_cell(estimate) or inline(whole(estimate.value), whole_interval(estimate))
+
+
 def _share(estimate: Measured) -> str:
     return percent(estimate.value)
 
@@ -107,7 +121,7 @@ def marks(group: Group, table: str, cell: Cell) -> list[str]:
     sides = (cell, group.known.get(cell.baseline, cell)) if table == "speedup" else (cell,)
     applies["c"] = table in ("speedup", "steps_to_target") and any(side.lacks_unit for side in sides)
     applies["p"] = table in ("speedup", "seconds_to_target") and any(side.is_partly_reported for side in sides)
-    return [letter for letter in _MARKS if applies.get(letter)]
+    return [letter for letter in MARKS if applies.get(letter)]
 
 
 def level_of(estimate: Estimate) -> str:
@@ -182,15 +196,20 @@ def widening(declared: Sequence[Declaration]) -> str:
     return counts and f", whose interval has a Bonferroni correction for {counts} comparisons"
 
 
+def size_columns(cells: Sequence[Cell]) -> list[Column]:
+    columns: list[Column] = []
+    if any(cell.workers > 1 for cell in cells):
+        columns.append(("workers", _workers))
+    if any(cell.hosts > 1 for cell in cells):
+        columns.append(("hosts", lambda cell: whole(cell.hosts)))
+    return columns
+
+
 def group_table(group: Group, name: str, title: str, cells: Sequence[Cell], columns: Sequence[Column]) -> list[Table]:
     """None without rows. A column that no row fills is left out."""
     if not cells:
         return []
-    leading: list[Column] = []
-    if any(cell.workers > 1 for cell in cells):
-        leading.append(("workers", _workers))
-    if any(cell.hosts > 1 for cell in cells):
-        leading.append(("hosts", lambda cell: whole(cell.hosts)))
+    leading = size_columns(cells)
     filled = [(heading, text) for heading, text in (*leading, *columns) if any(text(cell) != NOTHING for cell in cells)]
     races = group.winners(_RACES[name]) if name in _RACES else []
     # A group races for seconds if it is timed, and else for steps.
@@ -209,7 +228,7 @@ def group_table(group: Group, name: str, title: str, cells: Sequence[Cell], colu
         workload = ""  # Only prl's rows say what they train on.
     subjects = [group.title] if workload.lower() in group.title.lower() else [workload, group.title]
     title += literal(f" ({'; '.join(filter(None, subjects))})")
-    title += "".join(f"; ({letter}) marks {meaning}" for letter, meaning in _MARKS.items() if letter in used)
+    title += "".join(f"; ({letter}) marks {meaning}" for letter, meaning in MARKS.items() if letter in used)
     table = _with_true_levels(Table(f"{group.study}.{group.name}.{name}", title, headings, tuple(rows), numeric))
     data = data_table([fields_of(group, name, cell) for cell in cells])
     return [replace(table, data=data, workload=workload, explanation=_explanation(group, name))]
@@ -384,7 +403,7 @@ def comparison_table(
     if workload := workload_name(run.get("configuration", {}) for run in runs):
         title += f" ({literal(workload)})"
     if winners:
-        title += f"; (f) marks {_MARKS['f']}"
+        title += f"; (f) marks {MARKS['f']}"
     columns = ("configuration", "baseline", "estimate", INTERVAL, "n")
     table = Table(estimates[0].comparison, title, columns, tuple(rows), frozenset({2, 3, 4}))
     table = replace(_with_true_levels(table), data=data_table(fields), workload=workload, explanation=COUNTS)
