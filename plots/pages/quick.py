@@ -30,6 +30,7 @@ from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Parag
 from plots.render.formats import milliseconds
 from plots.render.text import literal
 from plots.verdicts.material import Material
+from prl.modes import with_usual_spelling
 
 TITLE = "Parallel reinforcement learning: the quick profile"
 REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "amd-epyc-avx2-2-cores.tar.xz"
@@ -178,7 +179,8 @@ def _check_blocks(check: DigestCheck) -> list[Block]:
     if sentences:
         blocks.append(Bullets(tuple(map(literal, sentences))))
     if check.differing:
-        blocks.append(Listing(tuple(literal(mismatch.command) for mismatch in check.first_mismatches)))
+        commands = (with_usual_spelling(mismatch.command) for mismatch in check.first_mismatches)
+        blocks.append(Listing(tuple(map(literal, commands))))
     return blocks
 
 

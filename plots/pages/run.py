@@ -14,6 +14,7 @@ from plots.render.formats import number
 from plots.render.text import Link, literal
 from plots.verdicts.material import Material
 from plots.verdicts.summary import summary_table
+from prl.modes import with_usual_spelling
 
 
 def failure_blocks(records: RecordSet) -> list[Block]:
@@ -28,7 +29,7 @@ def failure_blocks(records: RecordSet) -> list[Block]:
         if failure in seen:
             del reasons[run["record"]]
         elif run.get("command"):
-            commands.append(literal(run["command"]))
+            commands.append(literal(with_usual_spelling(run["command"])))
         seen.add(failure)
     if not reasons:
         return []
