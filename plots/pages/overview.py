@@ -82,8 +82,6 @@ def stored_study_blocks(material: Material, first_page: Path) -> list[Block]:
         title = _title(built_in_studies().get(study.name, study))
         for page in sorted(stored.rglob(f"{study.name}/{first_page.name}")):
             links.append(Link(title, f"../{page.relative_to(stored).with_suffix('')}"))
-    if stored.name == "reference" and (stored / "grid" / first_page.name).is_file():
-        links.append(Link("The same four tasks in a longer run, with narrower intervals", "../grid/report"))
     return [Paragraph("Separate runs measured these studies:"), Bullets(tuple(links))] if links else []
 
 
