@@ -49,6 +49,7 @@ def _machines_table(machines: Sequence[Machine]) -> Table:
 
 def _speedup_table(workload: Workload) -> Table:
     points = [(curve.mode, point, machine) for machine, curve in workload.curves for point in curve.points]
+    names = {curve.mode: curve.label or curve.mode for _, curve in workload.curves}
     rows = []
     data = []
     for mode, point, machine in sorted(points, key=lambda entry: (entry[0], entry[1].workers)):
@@ -63,7 +64,7 @@ def _speedup_table(workload: Workload) -> Table:
             percent(point.efficiency.value) if point.efficiency else NOTHING,
             whole(speedup.n),
         )
-        rows.append(Row(cells))
+        rows.append(Row((cells[0].replace(literal(mode), literal(names[mode]), 1), *cells[1:])))
         fields: dict[str, object] = {
             "configuration": plain(cells[0]),
             "workers": point.workers,

@@ -27,7 +27,7 @@ def _draw_panel(axes: Axes, workload: Workload, machines: Looks, modes: Looks) -
     for index, (machine, curve) in enumerate(workload.curves):
         shift = 1 + _SPREAD * ((index + 0.5) / len(workload.curves) - 0.5)
         speedups = {point.workers: point.speedup for point in curve.points if not point.speedup.faults}
-        draw_curve(axes, curve, speedups, shift, **(modes[curve.mode] | machines[machine.name]))
+        draw_curve(axes, curve, speedups, shift, **(modes[curve.label or curve.mode] | machines[machine.name]))
     title = workload.title
     drawn = [point.speedup for _, curve in workload.curves for point in curve.points]
     if any(speedup.basis == "emulated" for speedup in drawn):
@@ -51,7 +51,7 @@ def machines_figure(workloads: Sequence[Workload]) -> Figure:
     colours = PALETTE if len(names) <= len(PALETTE) else plt.get_cmap("turbo", len(names))(range(len(names)))
     machines: Looks = {name: {"color": colour} for name, colour in zip(names, colours, strict=False)}
     modes: Looks = {}
-    mode_names = dict.fromkeys(curve.mode for workload in workloads for _, curve in workload.curves)
+    mode_names = dict.fromkeys(curve.label or curve.mode for workload in workloads for _, curve in workload.curves)
     for mode, marker, dashes in zip(mode_names, cycle(MARKERS), cycle(DASHES)):
         modes[mode] = {"color": BLACK, "marker": marker, "linestyle": dashes, "linewidth": 1}
     if any(point.speedup.oversubscribed for work in workloads for _, curve in work.curves for point in curve.points):

@@ -13,6 +13,7 @@ from experiments.planning.study import Study
 from plots.pages.amendments import amendment_table
 from plots.pages.answers import stated_claims
 from plots.pages.chosen import Note, page_for_terminal
+from plots.pages.mode_names import with_renamed_rows
 from plots.pages.not_run import not_run_blocks, without_rows_not_run
 from plots.pages.outline import findings
 from plots.pages.overview import earlier_release
@@ -229,6 +230,9 @@ def build_page(material: Material, amendments: Amendments, study: Study) -> Stud
     shown.append(Bullets((Link("Back to the overview", "../report"),)))
     amended = [amendment_table(name, amendments[name]) for name in study.by_id if name in amendments]
     shown = list(map(with_reason_column, shown))
+    if not isinstance(study, StoredStudy):
+        shown = list(map(with_renamed_rows, shown))
+        printed = list(map(with_renamed_rows, printed))
     return StudyPage(shown, [*section, *evidence, *amended, *not_run], printed)
 
 

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable, Sequence
 from html import escape
 
-from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Listing, Paragraph, Question, Row, Table
+from plots.render.blocks import Block, Bullets, Command, Details, Figure, Heading, Listing, Paragraph, Question, Row, Table
 from plots.render.footnote import with_footnote
 from plots.render.markdown import FIGURE_FOLDER, verdict_text
 from plots.render.text import Link, plain, spans
@@ -183,7 +183,8 @@ def render_html(title: str, blocks: Sequence[Block], root: str = "") -> str:
     anchors = frozenset(
         block.text for block in blocks if isinstance(block, Heading) and _anchor(block.text) == block.text
     )
-    first = next((i for i, block in enumerate(blocks) if not isinstance(block, Paragraph | Bullets) and i), len(blocks))
+    opening = Paragraph | Bullets | Command
+    first = next((i for i, block in enumerate(blocks) if not isinstance(block, opening) and i), len(blocks))
     page = "\n".join([_join(blocks[:first], anchors, root), _contents(blocks), _join(blocks[first:], anchors, root)])
     return (
         '<!doctype html>\n<html lang="en">\n<head>\n<meta charset="utf-8">\n'

@@ -15,8 +15,12 @@ from plots.pages.grid import GPU, csv_label, grid_of
 from plots.pages.grid_answer import answer_blocks
 from plots.pages.grid_summary import communication_table, convergence_table, short_answer
 from plots.pages.screen import screen_text
-from plots.render.blocks import Answer, Heading, Table
+from plots.pages.study import build_page
+from plots.readme import REFERENCE
+from plots.records.archive import unpacked
+from plots.render.blocks import Answer, Heading, Table, all_blocks
 from plots.render.html import render_html
+from plots.verdicts.material import gather
 from prl.modes import FIVE_MODES
 from prl.statistics import Estimate
 
@@ -99,3 +103,16 @@ def test_the_ids_of_clip_paths_do_not_depend_on_matplotlibs_hash():
     assert first == second
     assert len(set(re.findall(rb"url\(#(\w+)", first))) == 2
     assert re.findall(rb"url\(#(\w+)", first) == re.findall(rb'id="(\w+)', first)
+
+
+def test_a_built_in_studys_page_has_the_usual_names_and_its_csv_files_keep_theirs():
+    with unpacked(REFERENCE / "records") as records:
+        material = gather(records, only=["whole_training"])
+        page = build_page(material, {}, material.studies[0])
+
+    def cells(blocks):
+        tables = [block for block in all_blocks(blocks) if isinstance(block, Table)]
+        return {cell for table in tables for row in table.rows for cell in row.cells if isinstance(cell, str)}
+
+    assert {"2 learner threads", "2 all-reduce processes", "2 threads"} <= cells(page.shown)
+    assert {"2 processes, all-reduce", "2 rollout threads"} <= cells(page.exported) - cells(page.shown)

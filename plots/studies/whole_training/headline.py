@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from plots.figures.drawing import BLUE, ORANGE
 from plots.figures.interval_figure import Dot, dots_figure
+from plots.pages.mode_names import with_usual_names
 from plots.pages.standard.notes import listed
 from plots.records import RecordSet
 from plots.render.blocks import Figure
@@ -20,7 +21,7 @@ _CAPTION = (
 
 
 def _sentence(ranking: Ranking) -> str:
-    names = {cell: label.replace(", ", " with ") for cell, label in ranking.labels.items()}
+    names = {cell: with_usual_names(label) for cell, label in ranking.labels.items()}
     first = ranking.simplest or ranking.chosen
     chosen = f"**{names[first]}**" if ranking.fastest else names[first]
     tied = [f"**{names[cell]}**" for cell in ranking.fastest if cell != first]
@@ -44,7 +45,7 @@ def _dot(ranking: Ranking, cell: str) -> Dot:
     colour, meaning = (
         (ORANGE, "fastest, or tied with the fastest") if cell in ranking.fastest else (BLUE, "other modes")
     )
-    return Dot(label, speedup, colour, meaning)
+    return Dot(with_usual_names(label), speedup, colour, meaning)
 
 
 def fastest_figure(records: RecordSet) -> Figure | None:

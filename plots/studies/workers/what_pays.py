@@ -14,6 +14,7 @@ from plots.estimates.estimates import Estimates
 from plots.estimates.measured import FAILED_CHECK, faults_of
 from plots.figures.drawing import GREEN, GREY, PURPLE, VERMILION
 from plots.figures.interval_figure import Dot, dots_figure
+from plots.pages.mode_names import with_usual_names
 from plots.records import RecordSet
 from plots.render.blocks import Block, Figure, Row, Table
 from plots.render.formats import NOTHING, figure_of, interval, number, with_interval
@@ -110,7 +111,7 @@ def what_pays_figure(found: list[Situation]) -> Figure:
     for situation in found:
         dots = groups[situation.when, situation.note or f"baseline: {situation.against}"] = []
         for way in situation.ways:
-            dots.append(Dot(way.label, way.gain, *_KEY[way.kind]))
+            dots.append(Dot(with_usual_names(way.label), way.gain, *_KEY[way.kind]))
             if way.sooner:
                 dots.append(
                     Dot(f"its speedup to the target ({way.held} seeds)", way.sooner, PURPLE, "time to a target")

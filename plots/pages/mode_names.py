@@ -1,0 +1,39 @@
+"""Gives the built-in studies' labels the names of docs/modes.md.
+
+Programs select the rows of CSV files by the labels in the study files, so only pages and figures are renamed.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+
+from plots.render.blocks import Block, Details, Table
+
+_PLACE = r"(threads|processes|MPI ranks|MPI)"
+_RENAMINGS = (
+    (r"threads, a learner thread for each network", "learner threads"),
+    (rf"\brollout {_PLACE}", r"\1"),
+    (rf"^all-reduce between {_PLACE}$", r"all-reduce \1"),
+    (rf"^(\d+ )?{_PLACE}, (all-reduce|pipelined|asynchronous)\b", r"\1\3 \2"),
+)
+
+
+def with_usual_names(label: str) -> str:
+    usual = label
+    for pattern, name in _RENAMINGS:
+        usual = re.sub(pattern, name, usual)
+    # A link is a string too, and re.sub() may drop its target.
+    return label if usual == label else usual
+
+
+def with_renamed_rows(block: Block) -> Block:
+    if isinstance(block, Details):
+        return replace(block, blocks=tuple(map(with_renamed_rows, block.blocks)))
+    if not isinstance(block, Table):
+        return block
+    rows = []
+    for row in block.rows:
+        cells = tuple(with_usual_names(cell) if isinstance(cell, str) else cell for cell in row.cells)
+        rows.append(replace(row, cells=cells))
+    return replace(block, rows=tuple(rows))
