@@ -9,40 +9,33 @@ from __future__ import annotations
 import argparse
 import re
 import sys
-from dataclasses import replace
 from pathlib import Path
 
 from experiments import freeze
 from experiments.running.freshness import read_json, write_whole
-from plots.pages import manual, quick
+from plots.pages import front_page, manual, quick
 from plots.pages.answers import tally_table
 from plots.pages.headline import answered_tables
 from plots.pages.parts import with_parts
 from plots.pages.quoted_figures import figures_without_estimate, linked_pages, with_current_figures
-from plots.pages.standard.groups import groups_of
-from plots.pages.standard.stopwatch import returns_figure
+from plots.pages.standard.groups import Group, groups_of
 from plots.render.blocks import Block
 from plots.render.markdown import render_markdown
 from plots.verdicts.amendments import Amendments, amendments_of
 from plots.verdicts.material import Material
 from plots.verdicts.material import gather as gather
 from prl.advice import answer
+from prl.modes import names_table
 
 ROOT = Path(__file__).resolve().parent.parent
 README = ROOT / "README.md"
 _FIGURE = ROOT / "docs/stopwatch.svg"
 REFERENCE = freeze.REFERENCE
-LONG_GRID = REFERENCE.with_name("grid")
 _STOPWATCH = ROOT / "results/reference/long_training"
 BENCH_SAMPLES = REFERENCE.with_name(f"bench-{REFERENCE.name}")
 COMPARE_SAMPLES = REFERENCE.with_name(f"compare-{REFERENCE.name}")
 _ADVICE = BENCH_SAMPLES / "advice-example.json"
 _TALLY = "table: tally"
-_ONLY_IN_THE_REPORT = ("steps/s,", "ms,", "final return,", "verdict", "reason")
-_CONVERGENCE = (
-    "Convergence of PPO on Pendulum-v1, without emulation: steps to the first of five evaluations in a row "
-    "that reach a return of -200"
-)
 
 
 def part_text(*blocks: Block) -> str:
@@ -62,6 +55,7 @@ def sample_parts() -> dict[str, str]:
     return {
         "table: libraries": part_text(*manual.libraries(COMPARE_SAMPLES)),
         "table: overheads": part_text(*manual.overheads(BENCH_SAMPLES)),
+        "table: modes": names_table(),
         "text: advice": _advice(),
     }
 
@@ -70,11 +64,22 @@ def document_parts(reference: Material) -> dict[str, str]:
     """The source documents' tables, with fewer columns than the report gives them."""
     parts = {}
     for answered in answered_tables(reference):
-        table = answered.table.without(*_ONLY_IN_THE_REPORT)
-        if table.id == "convergence":
-            table = replace(table, title=_CONVERGENCE)
-        parts[f"short: {table.id}"] = part_text(table)
+        parts[f"short: {answered.table.id}"] = part_text(front_page.document_table(answered.table))
     return parts
+
+
+def _headline_training() -> Group:
+    """The first group of the stored stopwatch."""
+    run = gather(_STOPWATCH / "records")
+    (study,) = run.only
+    return groups_of(run.records, study)[0]
+
+
+def front_page_parts() -> dict[str, str]:
+    return {
+        "short: stopwatch": part_text(front_page.stopwatch_table(_headline_training())),
+        "short: libraries": part_text(front_page.libraries_table(COMPARE_SAMPLES)),
+    }
 
 
 def _filled(page: Path, parts: dict[str, str | None]) -> str:
@@ -96,11 +101,8 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
         "docs/speed-limits.md": quick_run.estimates,
     }
     tally = part_text(tally_table(reference.claims, amendments))
-    grid_run = quick.quick_material(LONG_GRID / "records")
-    stored[str(LONG_GRID.relative_to(ROOT))] = grid_run.estimates
-    stopwatch_run = gather(_STOPWATCH / "records")
-    stored[str(_STOPWATCH.relative_to(ROOT))] = stopwatch_run.estimates
-    parts: dict[str, str | None] = {**sample_parts(), **document_parts(reference), _TALLY: tally}
+    stored[str(_STOPWATCH.relative_to(ROOT))] = gather(_STOPWATCH / "records").estimates
+    parts: dict[str, str | None] = {**sample_parts(), **document_parts(reference), **front_page_parts(), _TALLY: tally}
     files = {}
     for page in (README, *sorted(ROOT.glob("docs/*.md"))):
         files[page] = with_current_figures(_filled(page, parts), stored)
@@ -108,8 +110,7 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
             raise ValueError(f"{page.name} links a figure to {missing[0]}, which does not exist")
     if loose := figures_without_estimate(files[README]):
         raise ValueError(f"README.md links these figures to no estimate: {', '.join(loose)}")
-    (study,) = stopwatch_run.only
-    figure = returns_figure(groups_of(stopwatch_run.records, study))
+    figure = front_page.stopwatch_figure(_headline_training())
     return files | {_FIGURE: figure.svg.decode()}
 
 

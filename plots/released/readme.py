@@ -20,7 +20,7 @@ def with_tables(text: str, records: Path) -> str:
         raise ValueError("README.md has no comment such as <!-- table: speedup -->")
     material = readme.gather(records)
     tables = answered_tables(material)
-    parts = readme.document_parts(material)
+    parts = readme.document_parts(material) | readme.front_page_parts()
     parts["text: answers"] = readme.part_text(Bullets(answers(material, tables)))
     for hook in material.hooks("readme_tables"):
         parts |= {f"table: {name}": readme.part_text(table) for name, table in hook(material.records).items()}
