@@ -147,6 +147,7 @@ class Design:
             self._mpi_cores = sum(host.cores for host in hosts)
             self._main_place = "mpi"
         self._refusals: dict[Mode, str] = {}  # empty for a mode that the runner has accepted
+        self._with_remedy = True  # whether uneven steps keep an asynchronous mode
         self.left_out = list(probe.notes)
         self.trainings: Trainings | None = None
 
@@ -169,8 +170,11 @@ class Design:
         if lacks_learner_threads:
             timings, launches = self._timings(modes, _LARGER_TIMING_SHARE)
         for share in (_LARGER_TIMING_SHARE, *_SHARES_FOR_BASIC_MODES):
-            if not set(basic_modes(self._probe, self._usable(modes))) <= set(timings.modes):
+            if self._lacks_basic_modes(modes, timings):
                 timings, launches = self._timings(modes, share)
+        if self._lacks_basic_modes(modes, timings) and self._probe.has_uneven_steps:
+            self._with_remedy = False
+            timings, launches = self._timings(modes, 1.0)
         training_groups = self._training_groups(modes, launches * timings.pass_seconds)
         if not training_groups:
             timings, launches = self._timings(modes, 1.0)
@@ -227,11 +231,14 @@ class Design:
                 self._refusals[mode] = str(refusal)
         return bool(new)
 
+    def _lacks_basic_modes(self, modes: list[Mode], timings: Timings) -> bool:
+        return not set(basic_modes(self._probe, self._usable(modes))) <= set(timings.modes)
+
     def _timings(self, modes: list[Mode], share: float) -> tuple[Timings, int]:
         """The timings that fit into this share of the time that is left, and their number of launches."""
         while usable := self._usable(modes):
             seconds = share * self._budget.left(_PLANNED_SHARE)
-            timings = fit_timings(self._probe, usable, self._main_place, seconds)
+            timings = fit_timings(self._probe, usable, self._main_place, seconds, self._with_remedy)
             if not self._ask_about(timings.modes):
                 return timings, max(timings.launches(seconds), self._probe.earlier_group("strong")["replicates"])
         raise ValueError(f"no parallel mode can run this problem: {self._refusals[modes[0]]}")

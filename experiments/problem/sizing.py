@@ -71,7 +71,7 @@ def _with_cores(probe: Probe, modes: list[Mode]) -> list[Mode]:
 
 
 def _against_uneven_steps(probe: Probe, modes: list[Mode], main_place: str) -> list[Mode]:
-    """The asynchronous mode that no budget cuts, since it is the remedy for uneven steps. Even steps get none."""
+    """The asynchronous mode that outlasts the other variants, since it is the remedy for uneven steps."""
     if not probe.has_uneven_steps:
         return []
     asynchronous = [mode for mode in modes if mode.form == ASYNCHRONOUS]
@@ -91,9 +91,9 @@ def _was_timed(probe: Probe, mode: Mode) -> bool:
     return cell is not None and mode.workers in cell.get("worker_counts", group["worker_counts"])
 
 
-def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float) -> Timings:
+def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float, with_remedy: bool = True) -> Timings:
     usable = modes
-    kept = _against_uneven_steps(probe, modes, main_place)
+    kept = _against_uneven_steps(probe, modes, main_place) if with_remedy else []
     # One row with the GPU is always timed, since no other row says what the device is worth.
     kept += with_most_workers(_with_cores(probe, [mode for mode in modes if mode.form == GPU_LEARNER]))
     kept += [mode for mode in modes if _was_timed(probe, mode)]

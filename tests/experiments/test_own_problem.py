@@ -173,10 +173,20 @@ def test_an_argument_with_a_line_break_is_refused_before_the_probe(task_for, mon
 def test_a_short_budget_keeps_an_asynchronous_mode_for_uneven_steps(task_for, monkeypatch, cores, mean, is_kept):
     monkeypatch.setenv("PRL_ASSUME_CORES", str(cores))
     monkeypatch.setitem(PROFILE, "step_seconds", {"mean": mean, "median": 1e-4, "longest": 0.1})
-    task = task_for("--budget", "20s", "--dry-run")
+    task = task_for("--budget", "60s", "--dry-run")
     schedules = {run.cell.option("schedule") for run in runs_of(task) if run.cell.workers > 1}
     assert "" in schedules and ("free-running" in schedules) == is_kept
     assert ("100 ms" in " ".join(task.outside.left_out)) == is_kept
+
+
+@pytest.mark.parametrize("budget", ["20s", "40s"])
+def test_uneven_steps_never_cost_the_basic_modes_their_place(task_for, monkeypatch, budget):
+    def timed_places(mean):
+        monkeypatch.setitem(PROFILE, "step_seconds", {"mean": mean, "median": 1e-4, "longest": 0.1})
+        task = task_for("--budget", budget, "--dry-run")
+        return {run.cell.option("collect") for run in runs_of(task) if not run.cell.option("schedule")}
+
+    assert timed_places(mean=1.1e-3) == timed_places(mean=1.1e-4)
 
 
 @pytest.fixture
