@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import replace
 from pathlib import Path
 
+from plots.estimates.measured import Measured
 from plots.pages import manual
 from plots.pages.standard.groups import Group
 from plots.pages.standard.stopwatch import returns_figure
@@ -13,9 +15,17 @@ from plots.render.blocks import Figure, Row, Table, figures_table
 from plots.render.cells import unreached_cell
 from plots.render.formats import number, percent, whole, with_interval
 
+
+def _speedup(speedup: Measured) -> str:
+    """An interval from 0 to infinity says nothing, and its middle would pass for a result."""
+    if speedup.low == 0 and math.isinf(speedup.high):
+        return "too few seeds"
+    return with_interval(speedup)
+
+
 _COLUMNS = (
     estimate_column("seconds", "launch_seconds", lambda seconds: unreached_cell(seconds) or number(seconds.value)),
-    estimate_column("speedup", "launch_speedup", with_interval),
+    estimate_column("speedup", "launch_speedup", _speedup),
     estimate_column("steps", "held_steps", lambda steps: unreached_cell(steps) or whole(steps.value)),
     estimate_column("seeds that got there", "held_share", held_seeds),
     estimate_column("time communicating", "transfer_share", lambda share: percent(share.value)),
@@ -25,10 +35,11 @@ _COLUMNS = (
 _DRAWN = ("serial", "threads", "all-reduce", "auto", "Stable-Baselines3")
 _KNOWN_LIBRARIES = ("Stable-Baselines3", "CleanRL")
 _ONLY_IN_THE_REPORT = ("steps/s,", "ms,", "final return,", "verdict", "reason")
+_SOURCES = {"PyTorch": "PyTorch and Ray, run here", "Ray": "PyTorch and Ray, run here", "prl": "prl, run here"}
 _TITLES = {
     "speedup": "Speedup over one process",
     "convergence": "Convergence: environment steps until the return stays above -200",
-    "communication": "Communication: shares of a training iteration of distributed PPO, with 8 workers",
+    "communication": "Communication: per cent of a training iteration of distributed PPO, with 8 workers",
 }
 
 
@@ -48,11 +59,12 @@ def stopwatch_table(group: Group) -> Table:
 
 
 def document_table(table: Table) -> Table:
-    """A source document's table, with only the reported figures and prl's."""
-    of_other_programs = [column for column in table.columns if column.endswith((", PyTorch", ", Ray"))]
-    short = table.without(*_ONLY_IN_THE_REPORT, *of_other_programs)
-    columns = tuple(column.replace(", prl", ", measured here").replace(" of a round", "") for column in short.columns)
-    return replace(short, title=_TITLES.get(table.id, table.title), columns=columns)
+    """A source document's table, whose title says what was measured and whose headings say by whom."""
+    short = table.without(*_ONLY_IN_THE_REPORT)
+    if table.id not in _TITLES:
+        return short
+    sources = [column.rpartition(", ")[2] for column in short.columns]
+    return replace(short, title=_TITLES[table.id], columns=tuple(_SOURCES.get(source, source) for source in sources))
 
 
 def libraries_table(samples: Path) -> Table:

@@ -54,7 +54,7 @@ def convergence_table(grid: Grid, records: RecordSet) -> Table:
     for outcome, modes in modes_of_runs.items():
         runs = NOTHING if outcome == NOT_RUN else whole(len(modes))
         rows.append(Row(("; ".join(dict.fromkeys(modes)), outcome, runs), measured=outcome != NOT_RUN))
-    title = "Convergence: the parameters after the timed rounds; steps to a target were not measured"
+    title = "Convergence: whether a mode learns the same as the serial run; steps to a target were not measured"
     return Table("final_parameters", title, ("modes", "final parameters", "runs"), tuple(rows), frozenset({2}))
 
 

@@ -12,7 +12,7 @@ from plots.render.text import Link
 _RESULTS = Path(__file__).resolve().parents[2] / "results"
 _STORED_PAGE = "reference/long_training/report"
 STOPWATCH = Paragraph(
-    f"The stopwatch has each mode's seconds to a target return: read `results/{_STORED_PAGE}.md`, "
+    f"Another study times each mode to a target return: read `results/{_STORED_PAGE}.md`, "
     "or run `make reproduce PROFILE=full ONLY=long_training`."
 )
 

@@ -117,7 +117,7 @@ MODES = (
     _Row("mpi-messages", "all-reduce MPI messages", "mpi", MESSAGES, _GRID),
     _Row("learner-threads", "learner threads", "threads", BY_NETWORK, _BOTH),
     _Row("processes-learner-threads", "processes with learner threads", "processes", BY_NETWORK),
-    _Row("fitted-pipeline", "pipelined threads, one fewer", "threads", PIPELINED, _BOTH, spares_a_core=True),
+    _Row("fitted-pipeline", "pipelined, one worker fewer", "threads", PIPELINED, _BOTH, spares_a_core=True),
     _Row("pipelined", "pipelined threads", "threads", PIPELINED, _GRID),
     _Row("processes-pipelined", "pipelined processes", "processes", PIPELINED),
     _Row("mpi-pipelined", "pipelined MPI", "mpi", PIPELINED),
