@@ -18,7 +18,6 @@ from plots.pages.answers import tally_table
 from plots.pages.headline import answered_tables
 from plots.pages.parts import with_parts
 from plots.pages.quoted_figures import figures_without_estimate, linked_pages, with_current_figures
-from plots.pages.standard.groups import Group, groups_of
 from plots.render.blocks import Block
 from plots.render.markdown import render_markdown
 from plots.verdicts.amendments import Amendments, amendments_of
@@ -68,16 +67,9 @@ def document_parts(reference: Material) -> dict[str, str]:
     return parts
 
 
-def _headline_training() -> Group:
-    """The first group of the stored stopwatch."""
-    run = gather(_STOPWATCH / "records")
-    (study,) = run.only
-    return groups_of(run.records, study)[0]
-
-
 def front_page_parts() -> dict[str, str]:
     return {
-        "short: stopwatch": part_text(front_page.stopwatch_table(_headline_training())),
+        "short: stopwatch": part_text(front_page.stopwatch_table(front_page.first_training(_STOPWATCH))),
         "short: libraries": part_text(front_page.libraries_table(COMPARE_SAMPLES)),
     }
 
@@ -110,7 +102,7 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
             raise ValueError(f"{page.name} links a figure to {missing[0]}, which does not exist")
     if loose := figures_without_estimate(files[README]):
         raise ValueError(f"README.md links these figures to no estimate: {', '.join(loose)}")
-    figure = front_page.stopwatch_figure(_headline_training())
+    figure = front_page.stopwatch_figure(front_page.first_training(_STOPWATCH))
     return files | {_FIGURE: figure.svg.decode()}
 
 

@@ -8,12 +8,13 @@ from pathlib import Path
 
 from plots.estimates.measured import Measured
 from plots.pages import manual
-from plots.pages.standard.groups import Group
+from plots.pages.standard.groups import Group, groups_of
 from plots.pages.standard.stopwatch import returns_figure
 from plots.pages.standard.tables import estimate_column, held_seeds
 from plots.render.blocks import Figure, Row, Table, figures_table
 from plots.render.cells import unreached_cell
 from plots.render.formats import number, percent, whole, with_interval
+from plots.verdicts.material import gather
 
 
 def _speedup(speedup: Measured) -> str:
@@ -41,6 +42,13 @@ _TITLES = {
     "convergence": "Convergence: environment steps until the return stays above -200",
     "communication": "Communication: per cent of a training iteration of distributed PPO, with 8 workers",
 }
+
+
+def first_training(stopwatch: Path) -> Group:
+    """The first group of a stored run of the stopwatch."""
+    run = gather(stopwatch / "records")
+    (study,) = run.only
+    return groups_of(run.records, study)[0]
 
 
 def stopwatch_figure(group: Group) -> Figure:

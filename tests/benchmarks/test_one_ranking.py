@@ -140,7 +140,7 @@ def test_a_mode_that_was_clearly_later_at_the_target_is_not_advised(seconds, adv
             run["configuration"]["schedule"] = "lock-step"
             for point in run["curve"]:
                 point["seconds"] *= factor
-    _, command = problem_answer(groups_of(records, "mine"), {})
+    command = problem_answer(groups_of(records, "mine"), {})[1]
     assert command.lines[-1].endswith(advised)
 
 
@@ -151,5 +151,5 @@ def test_the_references_transformer_is_advised_to_use_all_reduce(tmp_path):
     (group,) = (group for group in groups_of(records, "workers") if group.name == "transformer")
     # Only a user's study gets a recommendation.
     records.plan["studies"] = {"workers": {}}
-    _, command = problem_answer([group], {})
+    command = problem_answer([group], {})[1]
     assert "--agreement all-reduce" in " ".join(command.lines).replace("\\", "")

@@ -42,13 +42,14 @@ def test_a_replacement_has_the_first_options_and_no_actor_makes_an_extra_instanc
     config.write_text("env_arg = { pay = 2 }")
     made = tmp_path / "made"
     made.touch()
-    options = "--workers 1 --envs 1 --rounds 100000 --config run.toml"
+    options = "--workers 1 --envs 1 --rounds 100000 --config run.toml --checkpoint kept --checkpoint-every 20"
     program = Program(training_words(odd_env("logged"), SPAWNED, options), tmp_path)
 
     def actors():
         return [pid for pid in program.members() if command_of(pid) == "prl-actor"]
 
-    program.await_condition(lambda: actors() and "1 2" in made.read_text(), "start its actor")
+    # Open MPI may spawn nothing more if an actor dies inside MPI_Init. A checkpoint shows that it is past that.
+    program.await_condition(lambda: actors() and (tmp_path / "kept").exists(), "train with its actor")
     config.write_text("env_arg = { pay = 3 }")
     os.kill(actors()[0], signal.SIGKILL)
     program.await_condition(lambda: made.read_text().count("\n") >= 3, "replace its actor")
