@@ -61,7 +61,7 @@ std::string network_text(const NetworkSpec& network) {
 std::string workers_text(const Accounting& accounting) {
   const int count = accounting.ideal_speedup;
   const ThreadTimes& last = accounting.threads.back();
-  const std::string threads = fmt::format("{} thread{}", count, count == 1 ? "" : "s");
+  std::string threads = fmt::format("{} thread{}", count, count == 1 ? "" : "s");
   if (last.process == 0) return threads;
   const int process_count = last.process + 1;
   const std::string processes = fmt::format("{} {}", process_count, last.rank > 0 ? "MPI ranks" : "processes");
