@@ -20,7 +20,7 @@ from plots.verdicts.material import gather
 def _speedup(speedup: Measured) -> str:
     """An interval from 0 to infinity says nothing, and its middle would pass for a result."""
     if speedup.low == 0 and math.isinf(speedup.high):
-        return "too few seeds"
+        return "inconclusive"
     return with_interval(speedup)
 
 
