@@ -61,6 +61,8 @@ def _named(modes: Sequence[Mode], kept: Sequence[Mode]) -> str:
     def names(mode: Mode) -> list[str]:
         label = f"weak scaling of {mode.label}" if mode.weak else mode.label
         kind = "weak scaling" if mode.weak else f"{mode.words[-1]} modes"
+        if mode.form == BY_NETWORK and not mode.weak:
+            kind = mode.words[-1]
         return [mode.words[0], kind, label, f"{label} with {mode.workers} workers"]
 
     taken = {name for mode in kept for name in names(mode)}
