@@ -19,7 +19,7 @@ class Scratch(ExitStack):
         super().__init__()
         self._prefix = f"prl-{hashlib.sha256(bytes(records.resolve())).hexdigest()[:12]}-"
         self.folder = self._renewed(tempfile.gettempdir())
-        self.mpi_settings = [f"OMPI_MCA_orte_tmpdir_base={self.folder}", f"PRTE_MCA_prte_tmpdir_base={self.folder}"]
+        self.mpi_settings: list[str] = []
         if os.access(_SHARED_MEMORY, os.W_OK):
             segments = self.folder if self.folder.parent.samefile(_SHARED_MEMORY) else self._renewed(_SHARED_MEMORY)
             # The transport has an option of its own for this, but the runner omits its defaults if that is set.

@@ -28,3 +28,15 @@ def test_the_next_call_removes_the_files_of_killed_ranks_but_not_those_of_anothe
         Scratch(tmp_path).close()
         assert not [path for path in (killed.folder, *files) if path.exists()]
         assert other.folder.exists()
+
+
+def test_launchers_that_start_together_have_a_session_folder_each(tmp_path):
+    with Scratch(tmp_path) as scratch:
+        with WarmProgram(folder=scratch.folder) as first, WarmProgram(folder=scratch.folder) as second:
+            for program in (first, second):
+                program.start(["PRL_TURN_ROUNDS=1", *scratch.mpi_settings, str(PRL), *TRAINING.split()])
+            for program in (first, second):
+                program.await_answer(HANG_SECONDS, lambda: None)
+            assert len([*scratch.folder.glob("*/ompi.*"), *scratch.folder.glob("*/prte.*")]) == 2
+            for program in (first, second):
+                program._child.end()

@@ -22,6 +22,8 @@ TURNS_OF_A_LAUNCH = 6
 _TICK_SECONDS = 0.2
 _ENDING_SECONDS = 15.0
 _SPARE_KILOBYTES = 3e6
+# Launchers of Open MPI that start together race to create a common session folder, and the loser fails.
+_MPI_SESSION_VARIABLES = ("OMPI_MCA_orte_tmpdir_base", "PRTE_MCA_prte_tmpdir_base")
 
 
 class TurnTimedOut(BenchmarkError):
@@ -48,12 +50,13 @@ class WarmProgram(ExitStack):
         self.close()
         self._idle = False
         self._turns.clear()
-        folder = Path(self.enter_context(tempfile.TemporaryDirectory(dir=self._parent)))
+        folder = Path(self.enter_context(tempfile.TemporaryDirectory(dir=self._parent, ignore_cleanup_errors=True)))
         for name in ("jobs", "answers"):
             os.mkfifo(folder / name)
         self._jobs = self.enter_context((folder / "jobs").open("r+b", buffering=0))
         self._answers = self.enter_context((folder / "answers").open("r+b", buffering=0))
-        child = self.enter_context(Child(["env", f"{FOLDER_VARIABLE}={folder}", *command], 0.0, self._interrupt))
+        settings = [f"{name}={folder}" for name in (FOLDER_VARIABLE, *_MPI_SESSION_VARIABLES)]
+        child = self.enter_context(Child(["env", *settings, *command], 0.0, self._interrupt))
         self.callback(self._let_end, child)
         self._child = child
 
