@@ -5,10 +5,12 @@ from __future__ import annotations
 import json
 import math
 import os
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 from prl.errors import Error
+from prl.row_tables import read_with_tables
 
 Record = dict[str, Any]
 SCHEMA_VERSION = 1
@@ -20,9 +22,9 @@ REPEATED_COUNTS = "repeated"
 _NEWEST_VERSION = {"diagnosis": 2, "regression check": 2}
 
 
-def read_json(path: str | os.PathLike[str]) -> Record:
+def read_json(path: str | os.PathLike[str], parse: Callable[[str], Any] = json.loads) -> Record:
     try:
-        document = json.loads(Path(path).read_text(encoding="utf-8"))
+        document = parse(Path(path).read_text(encoding="utf-8"))
     except OSError as error:
         raise Error(f"{path} cannot be read: {error.strerror}") from None
     except (ValueError, RecursionError) as error:
@@ -34,7 +36,8 @@ def read_json(path: str | os.PathLike[str]) -> Record:
 
 def load_record(path: str | os.PathLike[str]) -> Record:
     """Loads a record of `prl train`, `prl evaluate` or a study. Raises Error."""
-    record = read_json(path)
+    # The stored results keep their curves as tables.
+    record = read_json(path, read_with_tables)
     if "kind" not in record:
         raise Error(f"{path} is no record: give a file that --record wrote")
     version = record.get("schema_version")

@@ -6,7 +6,7 @@ from xml.etree import ElementTree
 
 import pytest
 from patience import HANG_SECONDS
-from program import SMALL, Program, digest, expect_usage_error, mpirun, read_json, run, train
+from program import ROOT, SMALL, Program, digest, expect_usage_error, mpirun, read_json, run, train
 from tensorboard.backend.event_processing.event_accumulator import EventAccumulator
 
 
@@ -105,6 +105,14 @@ def test_plot_draws_records_and_traces_under_their_names(tmp_path):
     assert ElementTree.parse(tmp_path / "p.svg").getroot().tag.endswith("svg")
     assert all(text in (tmp_path / "p.svg").read_text() for text in ("_a$^$.json", "record.json", "t.json", "learn"))
     expect_usage_error(run(["plot", "p.svg"], tmp_path), "p.svg")
+
+
+def test_plot_draws_a_stored_record_whose_curve_is_a_table(tmp_path):
+    stored = ROOT / "results/reference/pong/pong.json"
+    assert "rows" in read_json(stored)["curve"]
+    outcome = run(["plot", str(stored), "--output", "p.svg"], tmp_path)
+    assert outcome.status == 0, outcome.errors
+    assert "(training)" in (tmp_path / "p.svg").read_text()
 
 
 def test_no_event_of_a_trace_reaches_into_the_next(tmp_path):
