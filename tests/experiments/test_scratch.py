@@ -31,12 +31,11 @@ def test_the_next_call_removes_the_files_of_killed_ranks_but_not_those_of_anothe
 
 
 def test_launchers_that_start_together_have_a_session_folder_each(tmp_path):
-    with Scratch(tmp_path) as scratch:
-        with WarmProgram(folder=scratch.folder) as first, WarmProgram(folder=scratch.folder) as second:
-            for program in (first, second):
-                program.start(["PRL_TURN_ROUNDS=1", *scratch.mpi_settings, str(PRL), *TRAINING.split()])
-            for program in (first, second):
-                program.await_answer(HANG_SECONDS, lambda: None)
-            assert len([*scratch.folder.glob("*/ompi.*"), *scratch.folder.glob("*/prte.*")]) == 2
-            for program in (first, second):
-                program._child.end()
+    with WarmProgram(folder=tmp_path) as first, WarmProgram(folder=tmp_path) as second:
+        for program in (first, second):
+            program.start(["PRL_TURN_ROUNDS=1", str(PRL), *TRAINING.split()])
+        for program in (first, second):
+            program.await_answer(HANG_SECONDS, lambda: None)
+        assert len([*tmp_path.glob("*/ompi.*"), *tmp_path.glob("*/prte.*")]) == 2
+        for program in (first, second):
+            program._child.end()
