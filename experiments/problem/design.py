@@ -42,7 +42,7 @@ _PLANNED_SHARE = 0.9
 _TIMING_SHARE = 0.4
 # The timings get this share where the usual one has no room for the mode that is most often the fastest.
 _LARGER_TIMING_SHARE = 0.6
-# They get one of these where that has no room for threads, processes and MPI, which precede whole trainings.
+# The timings' share grows to these until threads, processes and MPI fit, since they precede whole trainings.
 _SHARES_FOR_BASIC_MODES = (0.8, 1.0)
 REPORT_SECONDS = 20.0  # the part of a budget that is kept for the report
 _MOST_NAMES = 4

@@ -16,7 +16,7 @@ from plots.render.text import literal
 from prl.modes import BY_NETWORK, FIVE_MODES, MODES
 
 _DIVIDE_LEARNING = [row.name for row in MODES if row.form.all_reduces or row.form == BY_NETWORK]
-# By the serial row of a task, what it means to end with its parameters.
+# What the table says of a run that ends with the same parameters as one of these serial rows.
 _SAME_AS = {
     "serial": "bitwise as in the serial run",
     "serial-shards": "bitwise as in a serial run that halves each minibatch",

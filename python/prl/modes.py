@@ -177,7 +177,7 @@ _ENDINGS = {PIPELINED: "_pipelined", ASYNCHRONOUS: "_free", ALL_REDUCE: "_split"
 
 
 def flags_and_benchmarks() -> dict[str, tuple[str, str]]:
-    """By each mode's name, its flags for two cores and how its benchmarks' names begin. The five modes come first."""
+    """Maps each mode's name to its flags for two cores and its benchmarks' prefix. The five modes come first."""
     modes = {name: (f"--collect {place}", f"ppo/round/{place}") for place, name in FIVE_MODES.items()}
     for row in MODES:
         flags = with_usual_spelling(mode_of(2 - row.spares_a_core, row.place, row.form).options)

@@ -24,7 +24,7 @@ _BYTES = tuple(f"{kind}_bytes" for kind in TRAFFIC_KINDS)
 
 
 class AmongTables(Paragraph):
-    """It stands for a table or explains its marks, so a terminal prints it with the tables."""
+    """A paragraph that replaces a table or explains its marks. The terminal prints it with the tables."""
 
 
 def _kilobytes(cell: Cell) -> str:

@@ -58,7 +58,7 @@ class Candidate:
 
     @property
     def name(self) -> str:
-        """Its mode's label, as it is printed."""
+        """The printed name of the candidate's mode."""
         return with_usual_names(self.mode.label)
 
     @property
