@@ -123,9 +123,11 @@ def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float
     for launches, is_cut in cuts:
         if timings_of(modes).launches(seconds) < launches:
             modes = [mode for mode in modes if mode in spared or not is_cut(mode)] or modes
-    for fewer in (basic, [mode for mode in basic if mode.place == main_place]):
-        if timings_of(modes).launches(seconds) < FEWEST_LAUNCHES:
-            modes = fewer or modes
+    if timings_of(modes).launches(seconds) < FEWEST_LAUNCHES:
+        modes = basic or modes
+    # Threads, processes and MPI stay as long as each can be timed once, although so few launches name no winner.
+    if timings_of(modes).pass_seconds > seconds:
+        modes = [mode for mode in basic if mode.place == main_place] or modes
     return timings_of(modes)
 
 

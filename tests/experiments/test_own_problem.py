@@ -11,7 +11,8 @@ from scripted_clock import ScriptedClock
 from experiments.costs.calibration import StepCosts
 from experiments.machine.build import describe_build
 from experiments.planning.study import load_study
-from experiments.problem import design, probe, request
+from experiments.problem import design, probe, request, sizing
+from experiments.problem.modes import Mode
 from experiments.problem.probe import Probe
 from experiments.problem.study_text import Group, options_of, study_text
 from experiments.reproduce import Costs, describe_plan, load_task, parse_arguments
@@ -247,6 +248,14 @@ def test_a_short_budget_times_the_basic_modes_first_and_its_plan_is_short(task_f
     describe_plan(task, task.stages(Costs()), set(), Progress({}))
     lines = [line for line in capsys.readouterr().out.splitlines() if str(task.output) not in line]
     assert len(lines) <= 7 and max(map(len, lines)) <= 100
+
+
+def test_the_basic_modes_are_all_timed_even_if_their_launches_are_then_too_few_to_name_a_winner():
+    measured = Probe({}, WORKLOAD, 49, False, 0.001, [])
+    modes = [Mode(place, workers=2) for place in ("threads", "processes", "mpi")]
+    one_pass = sizing.Timings(measured, modes).pass_seconds
+    assert sizing.fit_timings(measured, modes, "threads", 1.1 * one_pass).modes == modes
+    assert sizing.fit_timings(measured, modes, "threads", 0.9 * one_pass).modes == modes[:1]
 
 
 def test_a_larger_budget_extends_an_unedited_study_and_keeps_its_runs(task_for, monkeypatch):
