@@ -67,7 +67,7 @@ def answer_blocks(records: RecordSet, brief: bool = False) -> list[Block]:
 
 
 def screen_blocks(records: RecordSet) -> list[Block]:
-    """The same for a terminal, which has no room for the notes or for the communication of the variants."""
+    """The same for a terminal, which has no room for intervals, notes or the communication of the variants."""
     records = records.as_measured(GRID_STUDY)
     grid = grid_of(records)
     if grid is None:
@@ -75,7 +75,7 @@ def screen_blocks(records: RecordSet) -> list[Block]:
     sentences = [*short_answer(grid, records).items, *(paragraph.text for paragraph in curve_answer(records))]
     return [
         Paragraph(" ".join(sentences)),
-        *(block for block in speed_blocks(grid, records) if not isinstance(block, Heading)),
+        *(block for block in speed_blocks(grid, records, has_intervals=False) if not isinstance(block, Heading)),
         *without_empty_rows([convergence_table(grid, records), communication_table(grid, records, BASIC_MODES)]),
     ]
 

@@ -1,4 +1,4 @@
-"""The grid's answer: one table of measured steps/s, and the notes that say what it cannot show."""
+"""The grid's answer: one table of measured speedups, and the notes that say what it cannot show."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from plots.pages.standard.notes import listed
 from plots.pages.standard.table_data import data_table
 from plots.records import Record, RecordSet
 from plots.render.blocks import Block, Details, Heading, Paragraph, Row, Table, figures_table
-from plots.render.formats import NOTHING, whole, with_interval
+from plots.render.formats import NOTHING, hundredths_with_interval, whole, with_interval
 from plots.render.text import literal
 from prl.modes import BY_NETWORK, MODES
 
@@ -29,34 +29,34 @@ def _label(grid: Grid, mode: str) -> str:
 
 
 def _mean_speed(records: RecordSet, cell: str) -> float:
-    """The mean is geometric, as a speedup's is, so that two rows' speeds have the ratio that stands beside them."""
+    """The mean is geometric, as a speedup's is, so that a row's speed is the serial one times its speedup."""
     return geometric_mean(run["steps_per_second"] for run in records.runs[cell].values())
 
 
-def _cell(records: RecordSet, speedup: Measured | None) -> str:
+def _cell(speedup: Measured | None, has_intervals: bool) -> str:
     if speedup is None:
         return NOTHING
     if speedup.faults:
         return "failed a check"
-    return f"{speedup.value:.2f} ({whole(_mean_speed(records, speedup.subject))})"
+    return hundredths_with_interval(speedup) if has_intervals else f"{speedup.value:.2f}"
 
 
-def _table(grid: Grid, records: RecordSet) -> Table:
+def _table(grid: Grid, records: RecordSet, has_intervals: bool) -> Table:
     serial_speeds = {task: _mean_speed(records, serial.subject) for task, serial in grid.serial_speeds.items()}
-    rows = [Row(("serial", *(f"1.00 ({whole(speed)})" for speed in serial_speeds.values())))]
+    rows = [Row(("serial", *(f"{whole(speed)} steps/s" for speed in serial_speeds.values())))]
     data: list[dict[str, object]] = [
         {"task": task, "mode": "serial", "steps_per_second": speed} for task, speed in serial_speeds.items()
     ]
     for mode in grid.modes:
         by_task = grid.speedups.get(mode, {})
-        cells = [_cell(records, by_task.get(task)) if by_task else NOT_RUN for task in serial_speeds]
+        cells = [_cell(by_task.get(task), has_intervals) if by_task else NOT_RUN for task in serial_speeds]
         rows.append(Row((_label(grid, mode), *cells), measured=bool(by_task)))
         for task, speedup in by_task.items():
             if not speedup.faults:
                 data.append({"task": task, "mode": mode, "steps_per_second": _mean_speed(records, speedup.subject)})
-    title = f"Speedup with {grid.workers} workers, and in parentheses the steps/s without start-up or evaluations"
+    title = f"Speedup of {grid.workers} workers over the serial run's steps/s, without start-up or evaluations"
     table = figures_table("steps_per_second", title, ("mode", *map(literal, serial_speeds)), rows)
-    return replace(table, data=data_table(data))
+    return replace(table, with_intervals=table.numeric, data=data_table(data))
 
 
 def _precision(grid: Grid, records: RecordSet) -> str:
@@ -105,10 +105,10 @@ def _marks(grid: Grid, records: RecordSet) -> list[Block]:
     return [Paragraph(" ".join(sentences))] if sentences else []
 
 
-def speed_blocks(grid: Grid, records: RecordSet) -> list[Block]:
+def speed_blocks(grid: Grid, records: RecordSet, has_intervals: bool = True) -> list[Block]:
     return [
         Heading(2, "Speedup"),
-        _table(grid, records),
+        _table(grid, records, has_intervals),
         *_marks(grid, records),
         Details("Limits and precision", (Paragraph(_limits(grid, records)), Paragraph(_precision(grid, records)))),
     ]

@@ -1,4 +1,4 @@
-"""The grid's table of measured steps/s, and its pointer to the stopwatch."""
+"""The grid's table of measured speedups, and its pointer to the stopwatch."""
 
 import copy
 import re
@@ -33,15 +33,18 @@ def with_asynchronous_rounds(records, factor):
     return replace(records, runs=runs)
 
 
-def test_the_speeds_have_the_ratios_beside_them_and_stale_modes_are_marked(records):
+def test_the_exported_speeds_have_the_ratios_of_the_table_and_stale_modes_are_marked(records):
     grid = grid_of(records)
-    serial, *rows = (row for row in speed_blocks(grid, records)[1].rows if row.measured)
+    table = speed_blocks(grid, records)[1]
+    speeds = {(task, mode): float(speed) for task, mode, speed in (row.cells for row in table.data.rows)}
+    _, *rows = (row for row in table.rows if row.measured)
     for (mode, by_task), row in zip(grid.speedups.items(), rows, strict=True):
         schedule = records.runs[next(iter(by_task.values())).subject][1]["configuration"]["schedule"]
         assert ("(s" in row.cells[0]) == (schedule != "lock-step"), mode
-        for cell, serial_cell in zip(row.cells[1:], serial.cells[1:], strict=True):
-            speedup, speed = map(float, re.findall(r"[\d.]+", cell.replace(",", "")))
-            assert speed / float(re.sub(r"[(,)]", "", serial_cell.split()[1])) == pytest.approx(speedup, abs=0.006)
+        for task, cell in zip(grid.serial_speeds, row.cells[1:], strict=True):
+            speedup, low, high = map(float, re.findall(r"[\d.]+", cell)[:3])
+            assert speeds[task, mode] / speeds[task, "serial"] == pytest.approx(speedup, abs=0.006)
+            assert low <= speedup <= high
 
 
 def test_only_records_with_smaller_asynchronous_batches_get_a_note(records):
