@@ -88,3 +88,27 @@ def test_seeds_whose_seconds_do_not_overlap_keep_their_whole_curves():
     by_steps, by_seconds = drawn_learning_curves(records)
     assert len(by_steps.lines) == 1
     assert [(line.get_xdata()[0], line.get_xdata()[-1]) for line in by_seconds.lines] == [(1, 10), (20, 200)]
+
+
+def test_a_mode_has_one_colour_in_the_scaling_and_the_learning_curves():
+    source = f"""{SWEEP}
+[groups.trained.cells]
+serial = {{}}
+mpi = {{ collect = "mpi", agreement = "all-reduce", workers = 2 }}
+"""
+    groups = groups_of(study_and_records(source, seeds=1)[1], "mine")
+    with mock.patch("matplotlib.figure.Figure.savefig", autospec=True) as save:
+        figures.speed_figure(groups[0])
+        figures.learning_figure(groups[1])
+    scaling, learning = (
+        {line.get_label().split()[0]: line.get_color() for line in call.args[0].axes[0].lines}
+        for call in save.call_args_list
+    )
+    assert scaling["all-reduce"] == learning["all-reduce"] != scaling["threads"]
+    assert learning["serial"] not in (scaling["all-reduce"], scaling["threads"])
+
+
+def test_the_learning_curves_of_one_mode_with_other_workers_differ_in_colour():
+    source = PAIR + 'more = { collect = "threads", workers = 4 }\n'
+    lines = drawn_learning_curves(study_and_records(source, seeds=1)[1])[0].lines
+    assert len({line.get_color() for line in lines}) == len(lines) > 3

@@ -7,6 +7,7 @@ import math
 import re
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import cycle
 from typing import Any
 
 import numpy as np
@@ -15,7 +16,7 @@ from matplotlib.axes import Axes
 
 from experiments.criteria.quantities import TRAFFIC_KINDS
 from plots.estimates.measured import FAILED_CHECK, Measured
-from plots.figures.canvas import open_canvas
+from plots.figures.canvas import WIDE_INCHES, open_canvas
 from plots.figures.drawing import BLACK, GREY, PALETTE, SKY, legend_label
 from plots.figures.interval_figure import mark_cut_interval
 from plots.figures.loss_bars import loss_figure
@@ -101,12 +102,23 @@ def workers_axis(axes: Axes, curves: Sequence[Curve]) -> list[int]:
     return counts
 
 
+def _mode_colours(group: Group) -> dict[str, str]:
+    """By label, the colour that a mode has in every line figure of its study. The serial run is black.
+
+    The modes with learning curves come first, because those curves have no markers that could tell them apart.
+    """
+    cells = sorted(group.known.values(), key=lambda cell: "last_return" not in cell.estimates)
+    labels = dict.fromkeys(cell.label for cell in cells if cell.label != "serial")
+    return {"serial": BLACK} | dict(zip(labels, cycle(PALETTE), strict=False))
+
+
 def _draw_scaling(speedup: Axes, efficiency: Axes, group: Group, curves: Sequence[Curve], quantity: str) -> None:
+    colours = _mode_colours(group)
     for index, curve in enumerate(curves):
         cells = [group.known[point.speedup.subject] for point in curve.points]
         # Hollow marks tell which points are oversubscribed.
         label = legend_label(_with_caveats(curve.label, group, "speedup", cells).replace(f", {_CAVEATS['o']}", ""))
-        look: dict[str, Any] = {"color": _COLOURS[index % len(_COLOURS)], "marker": MARKERS[index % len(MARKERS)]}
+        look: dict[str, Any] = {"color": colours[cells[0].label], "marker": MARKERS[index % len(MARKERS)]}
         look |= {"label": label, "linestyle": "dashed" if curve.points[0].hosts > 1 else "solid"}
         draw_curve(speedup, curve, {point.workers: point.speedup for point in curve.points}, **look)
         efficiencies = {point.workers: point.efficiency for point in curve.points if point.efficiency}
@@ -224,9 +236,11 @@ def _points(record: Record, key: str) -> list[Record]:
     return [point for point in record.get("curve", ()) if point.get(key) is not None]
 
 
-def _draw_seeds(axes: Axes, index: int, title: str, seeds: list[list[Record]], axis: str, key: str) -> None:
+def _draw_seeds(
+    axes: Axes, index: int, colour: str, title: str, seeds: list[list[Record]], axis: str, key: str
+) -> None:
     """Seeds have their points at different places, so they are interpolated over the span that all of them cover."""
-    look: dict[str, Any] = {"color": _COLOURS[index], "label": legend_label(title)}
+    look: dict[str, Any] = {"color": colour, "label": legend_label(title)}
     start = max(points[0][axis] for points in seeds)
     end = min(points[-1][axis] for points in seeds)
     if end - start <= min(points[-1][axis] - points[0][axis] for points in seeds) / 2:
@@ -243,8 +257,24 @@ def _draw_seeds(axes: Axes, index: int, title: str, seeds: list[list[Record]], a
     axes.fill_between(grid, low, high, color=look["color"], alpha=0.12, linewidth=0)
 
 
-def learning_curves(name: str, runs: Mapping[str, Sequence[Record]], target: float | None, timed: bool) -> list[Figure]:
-    """`runs`: by title. Curves share a panel if they show the same quantity on one environment, while colours last."""
+def _panel_colours(titles: Sequence[str], wanted: Mapping[str, str]) -> dict[str, str]:
+    """Each curve gets the colour that it asks for, unless an earlier curve of the panel has that already."""
+    spare = [colour for colour in _COLOURS if colour not in map(wanted.get, titles)]
+    colours: dict[str, str] = {}
+    for title in titles:
+        is_free = title in wanted and wanted[title] not in colours.values()
+        colours[title] = wanted[title] if is_free else spare.pop(0)
+    return colours
+
+
+def learning_curves(
+    name: str,
+    runs: Mapping[str, Sequence[Record]],
+    target: float | None,
+    timed: bool,
+    colours: Mapping[str, str] | None = None,
+) -> list[Figure]:
+    """`runs` and `colours`: by title. Up to seven curves of one quantity and environment share a panel."""
     alike: dict[tuple[str, str], list[str]] = {}
     for title, seeds in runs.items():
         if key := next((key for key in _CURVE_KEYS if all(_points(run, key) for run in seeds)), ""):
@@ -258,12 +288,13 @@ def learning_curves(name: str, runs: Mapping[str, Sequence[Record]], target: flo
     across = {"steps": "environment steps"}
     if timed:
         across["seconds"] = "seconds of training"
-    with open_canvas(name, (9.6, 3.2 * len(rows)), nrows=len(rows), ncols=len(across), sharey="row") as canvas:
+    inches = (WIDE_INCHES if timed else 9.6, 3.2 * len(rows))
+    with open_canvas(name, inches, nrows=len(rows), ncols=len(across), sharey="row") as canvas:
         for start, (key, environment, titles) in zip(range(0, len(canvas.panels), len(across)), rows, strict=True):
             row = canvas.panels[start : start + len(across)]
             for axes, (axis, label) in zip(row, across.items(), strict=True):
-                for index, title in enumerate(titles):
-                    _draw_seeds(axes, index, title, [_points(run, key) for run in runs[title]], axis, key)
+                for index, (title, colour) in enumerate(_panel_colours(titles, colours or {}).items()):
+                    _draw_seeds(axes, index, colour, title, [_points(run, key) for run in runs[title]], axis, key)
                 if target is not None and key != "error":
                     axes.axhline(target, label="target", **_REFERENCE)
                 axes.set_xlabel(label)
@@ -280,10 +311,13 @@ def learning_figure(group: Group) -> list[Figure]:
     targets = {cell.target for cell in cells}
     labels = _labels(group, "seconds_to_target" if group.timed else "steps_to_target", cells)
     seeds = [[cell.record] if is_unseeded(cell.record) else list(cell.runs.values()) for cell in cells]
-    runs = dict(zip(labels, seeds, strict=True))
     if len(set(map(len, seeds))) > 1:
-        runs = {f"{label}, n = {len(records)}": records for label, records in runs.items()}
+        labels = [f"{label}, n = {len(records)}" for label, records in zip(labels, seeds, strict=True)]
+    runs = dict(zip(labels, seeds, strict=True))
+    of_mode = _mode_colours(group)
+    colours = {label: of_mode[cell.label] for label, cell in zip(labels, cells, strict=True)}
     if group.commands:
         # A command names no environment, and would otherwise never share a panel with prl.
         runs = {label: [{"curve": run.get("curve", ())} for run in records] for label, records in runs.items()}
-    return learning_curves(_name(group, "learning"), runs, targets.pop() if len(targets) == 1 else None, group.timed)
+    target = targets.pop() if len(targets) == 1 else None
+    return learning_curves(_name(group, "learning"), runs, target, group.timed, colours)

@@ -185,7 +185,7 @@ def _remark_rows(group: Group, lists_missing: bool, title: Callable[[Cell], str]
 
 
 def remarks_table(group: Group, lists_missing: bool) -> list[Table]:
-    """Without `lists_missing`, the page omits the rows that did not run, and only sums up their reasons."""
+    """The table of remarks on single rows. Rows that did not run are shown only if `lists_missing` is set."""
     rows = _remark_rows(group, lists_missing, lambda cell: cell.title)
     title = f"Remarks on single configurations ({literal(group.title)})"
     columns = ("configuration", "baseline", "remarks")
