@@ -174,6 +174,12 @@ def test_missing_records_are_one_line(tmp_path: Path, capsys: pytest.CaptureFixt
     assert "make reproduce" in capsys.readouterr().err
 
 
+def test_a_mistyped_folder_is_named_without_the_advice_to_measure(tmp_path, capsys):
+    assert report_main([str(tmp_path / "nope")]) == 2
+    error = capsys.readouterr().err
+    assert "nope" in error and "make reproduce" not in error
+
+
 @pytest.mark.usefixtures("no_drawing")
 def test_rows_without_records_read_not_run(copied: Path, tmp_path: Path) -> None:
     for path in copied.glob("wait.mpi-8.*.json"):
