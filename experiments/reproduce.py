@@ -351,9 +351,9 @@ def open_claims_of(task: Task) -> OpenClaims:
 
 
 def report_headline(task: Task) -> None:
-    print("\nThe documents' tables are measured; further replicates and the other studies follow.\n")
-    report(task, with_claims=False)
-    print()
+    """Writes a first report. Its tables are not printed, because the run ends by printing the final ones."""
+    _output_of_report(task, "--tables-only")
+    print(f"the documents' tables can be read while the other studies run: {task.output}/report.html", flush=True)
 
 
 def _name_failures(failures: dict[str, str]) -> None:
