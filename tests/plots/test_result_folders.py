@@ -151,7 +151,8 @@ def test_the_first_page_has_the_tables_before_any_figure_and_leaves_the_tally_to
 
 
 def test_every_released_table_keeps_its_file_and_the_order_of_its_columns(redrawn):
-    assert changed_headers(redrawn, "reference") == {}
+    # The default profile has no runs of long_training, so the next test checks its tables with that release's records.
+    assert [name for name in changed_headers(redrawn, "reference") if not name.startswith("long_training/")] == []
 
 
 @pytest.mark.parametrize(
