@@ -95,13 +95,13 @@ endif
 
 reproduce_programs := reproduce_programs
 reproduce_needs := $(ray)
-reference := results/reference/amd-epyc-avx2-2-cores
+reference := results/reference/intel-xeon-avx-512-2-cores
 cmake_options := $(own_torch) $(CMAKE_ARGS)
 
 # The quick profile needs neither LibTorch nor Ray. The program is compiled alike with and without them, so a later
 # `make test` keeps its objects. A LibTorch that is already there stays in the build.
 ifeq (quick,$(PROFILE))
-  reference := results/machines/amd-epyc-avx2-2-cores.tar.xz
+  reference := results/machines/intel-xeon-avx-512-2-cores.tar.xz
   ifeq (,$(filter-out reproduce prl plots difference,$(MAKECMDGOALS)))
     ifneq ($(libtorch),$(wildcard $(libtorch)))
       cmake_options += -DPRL_WITH_TORCH=OFF

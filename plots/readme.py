@@ -31,8 +31,8 @@ README = ROOT / "README.md"
 _FIGURE = ROOT / "docs/stopwatch.svg"
 REFERENCE = freeze.REFERENCE
 _STOPWATCH = ROOT / "results/reference/long_training"
-BENCH_SAMPLES = REFERENCE.with_name(f"bench-{REFERENCE.name}")
-COMPARE_SAMPLES = REFERENCE.with_name(f"compare-{REFERENCE.name}")
+BENCH_SAMPLES = REFERENCE.with_name("bench-amd-epyc-avx2-2-cores")
+COMPARE_SAMPLES = REFERENCE.with_name("compare-amd-epyc-avx2-2-cores")
 _ADVICE = BENCH_SAMPLES / "advice-example.json"
 _TALLY = "table: tally"
 

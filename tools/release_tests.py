@@ -18,6 +18,7 @@ import tomllib
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
+REFERENCE = ROOT / "results/reference/intel-xeon-avx-512-2-cores"
 
 
 def _git(folder: Path, *words: str) -> str:
@@ -36,6 +37,8 @@ def _assemble(tree: Path, release: str, build: Path) -> None:
             shutil.copy2(ROOT / name, tree / name)
     (tree / "build").symlink_to(build)
     (tree / ".venv").symlink_to(sys.prefix)
+    # The releases' tests read the reference run from a folder that is named after the machine that made it then.
+    (tree / "results/reference/amd-epyc-avx2-2-cores").symlink_to(REFERENCE.name)
 
 
 def _failed_tests(release: str, build: Path, pytest_arguments: list[str]) -> list[str]:

@@ -33,7 +33,7 @@ from plots.verdicts.material import Material
 from prl.modes import with_usual_spelling
 
 TITLE = "Parallel reinforcement learning: the quick profile"
-REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "amd-epyc-avx2-2-cores.tar.xz"
+REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "intel-xeon-avx-512-2-cores.tar.xz"
 _STUDIES = (TABLES_STUDY, GRID_STUDY)
 _PARTS = {"wait": "the PPO report's timings", "learning": "the convergence table"}
 _METHOD = (
