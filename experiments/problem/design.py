@@ -34,7 +34,7 @@ from experiments.problem.sizing import (
 from experiments.problem.study_text import Group, Options, words_of
 from prl.advice.phrases import duration
 from prl.advice.problem import Budget
-from prl.modes import BY_NETWORK, takes_lag_correction
+from prl.modes import BY_NETWORK, FEWEST_LAUNCHES, takes_lag_correction
 from prl.options import given
 
 # The rest of the budget is for runs that take longer than guessed.
@@ -190,6 +190,8 @@ class Design:
                     f"{duration(steps['median'])} and the longest {duration(steps['longest'])}. "
                     "A busy machine can cause this too."
                 )
+        if launches < FEWEST_LAUNCHES or self._lacks_basic_modes(modes, timings):
+            self.left_out.append(self._budget_for_basic_modes(modes))
         if environments < self._mpi_cores and not counts:
             self.left_out.append(
                 f"Strong scaling ends at one worker for each environment, and --envs is {environments}."
@@ -244,6 +246,11 @@ class Design:
             if not self._ask_about(timings.modes):
                 return timings, max(timings.launches(seconds), self._probe.earlier_group("strong")["replicates"])
         raise ValueError(f"no parallel mode can run this problem: {self._refusals[modes[0]]}")
+
+    def _budget_for_basic_modes(self, modes: list[Mode]) -> str:
+        seconds = FEWEST_LAUNCHES * Timings(self._probe, basic_modes(self._probe, self._usable(modes))).pass_seconds
+        seconds = (seconds + self._budget.used()) / _PLANNED_SHARE + REPORT_SECONDS
+        return f"Enough timings to rank the basic modes are predicted to fit into --budget {math.ceil(seconds / 60)}m."
 
     def _remedy(self, modes: list[Mode]) -> str:
         seconds = seconds_for_whole_trainings(self._probe, modes) / (1 - _TIMING_SHARE)

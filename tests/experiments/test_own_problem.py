@@ -258,6 +258,16 @@ def test_the_basic_modes_are_all_timed_even_if_their_launches_are_then_too_few_t
     assert sizing.fit_timings(measured, modes, "threads", 0.9 * one_pass).modes == modes[:1]
 
 
+def test_a_budget_that_cannot_rank_the_basic_modes_names_one_that_can(task_for):
+    def advice(task):
+        return re.findall(r"rank.*--budget (\w+)", "\n".join(task.outside.left_out))
+
+    (budget,) = advice(task_for("--budget", "10s", "--dry-run"))
+    task = task_for("--budget", budget, "--dry-run")
+    assert {run.cell.option("collect") for run in runs_of(task) if run.replicate == 3} >= {"threads", "mpi"}
+    assert advice(task) == []
+
+
 def test_a_larger_budget_extends_an_unedited_study_and_keeps_its_runs(task_for, monkeypatch):
     before = {run.record for run in runs_of(task_for("--budget", "30s"))}
     faster = replace(WORKLOAD, collect_seconds=0.02, learn_seconds=0.1)

@@ -111,7 +111,8 @@ def _time_sentences(group: Group) -> Iterator[str]:
             largest = f"losses from an ideal speedup of {losses.ideal} were {largest_losses(cell)}"
             if cell.has_clear_loss:
                 largest = f"loss was {largest_loss_words(cell)}, which cost {size}"
-            yield f"With {titles([cell])}, the largest {largest}."
+            caveat = ", in a single timing" if cell.estimates["speedup"].n == 1 else ""
+            yield f"With {titles([cell])}, the largest {largest}{caveat}."
             return
     for cell in group.baselines[:1] or group.measured[:1]:
         collecting = cell.estimates.get("collecting_microseconds")
