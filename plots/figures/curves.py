@@ -13,7 +13,7 @@ from matplotlib.axes import Axes
 from matplotlib.patches import Polygon
 from numpy.typing import ArrayLike
 
-from plots.figures.canvas import PHONE_INCHES, for_both_widths, open_canvas, plain_ticks
+from plots.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas, plain_ticks
 from plots.figures.drawing import GREY, has_user_size
 from plots.render.blocks import Figure
 from prl.statistics import Estimate
@@ -88,7 +88,7 @@ def _draw_panels(
     rows = len(panels) if narrow else rows
     columns = math.ceil(len(panels) / rows)
     shared = len({panel.settings.get("ylabel") for panel in panels}) == 1
-    inches = (PHONE_INCHES if narrow else min(10.4, 6.8 + 1.4 * columns), 2.4 + 2.2 * rows)
+    inches = (PHONE_INCHES if narrow else min(WIDE_INCHES, 6.2 + 2.1 * columns), 2.4 + 2.2 * rows)
     sharing = "all" if narrow else "row"
     with open_canvas(name, inches, title, nrows=rows, ncols=columns, sharey=sharing if shared else False) as canvas:
         for axes, panel in zip(canvas.panels, panels, strict=False):

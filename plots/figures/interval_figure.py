@@ -12,7 +12,7 @@ import numpy as np
 from matplotlib.axes import Axes
 
 from plots.estimates.measured import FAILED_CHECK, faults_of
-from plots.figures.canvas import PHONE_INCHES, for_both_widths, open_canvas
+from plots.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas
 from plots.figures.drawing import BLACK, BLUE, GREY
 from plots.render.blocks import Figure, Table
 from plots.render.cells import unreached_cell
@@ -104,7 +104,8 @@ def dots_figure(
 
     def draw(wide: bool) -> Figure:
         columns = min(len(groups), _WIDE_COLUMNS) if wide else 1
-        with open_canvas(name, (columns * PHONE_INCHES, 1), ncols=columns, gridspec_kw={"wspace": 0.06}) as canvas:
+        width = WIDE_INCHES if columns > 1 else PHONE_INCHES
+        with open_canvas(name, (width, 1), ncols=columns, gridspec_kw={"wspace": 0.06}) as canvas:
             for axes in canvas.panels:
                 if mark is not None:
                     axes.axvline(mark, color=BLACK, linewidth=1, linestyle=":")

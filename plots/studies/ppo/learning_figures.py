@@ -15,11 +15,11 @@ from plots.studies.ppo.timing_figures import TITLES
 
 _CURVES = (
     ("learning.document-n1", "the report's settings, 1 environment", BLUE),
-    ("learning.document-n4", "the report's settings, 4 environments", ORANGE),
+    ("learning.document-n4", "the report's settings, 4 environments", SKY),
     ("learning.d4-n1", "preset d4, 1 environment", GREEN),
     ("learning.d4-n4", "preset d4, 4 environments", BLACK),
     ("learning.d4-n16", "preset d4, 16 environments", VERMILION),
-    ("learning.faithful-n4", "best faithful (the document's design)", SKY),
+    ("learning.faithful-n4", "best faithful (the document's design)", ORANGE),
     ("learning.best-n4", "best with deviations", PURPLE),
 )
 # The last two lie on each other where processes and ranks are equally fast: dashes show both.

@@ -9,7 +9,7 @@ from experiments.criteria.documents import Documents
 from plots.estimates.measured import Measured
 from plots.figures.curves import Line, Panel, lines_figure, line_through
 from plots.figures.stacked_bars import bars_figure
-from plots.figures.drawing import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, VERMILION
+from plots.figures.drawing import BLACK, BLUE, ORANGE, VERMILION
 from plots.records import RecordSet
 from plots.render.blocks import Figure
 from plots.render.formats import number
@@ -21,13 +21,14 @@ _CAVEAT = "Bars are 95 % intervals. Workers that compute are shown only with a c
 _PHASES = ("collect", "learn", "wait", "transfer")
 _WORKERS = (2, 4, 8, 16)
 _Series = Sequence[tuple[str, str, str, str, str]]  # label, comparison, pattern of the cells, colour and marker
+# The colour tells the program, and the marker tells its mode.
 _SPEEDUPS = (
     ("PyTorch: Ray actors", "ppo.speedup", "torch-ray-{}", ORANGE, "^"),
-    ("PyTorch: vector processes", "ppo.speedup", "torch-parallel-{}", SKY, "^"),
-    ("prl: MPI", "ppo.speedup", "mpi-{}", VERMILION, "o"),
-    ("prl: MPI, all-reduce", "ppo.speedup", "mpi-{}-split", PURPLE, "o"),
-    ("prl: processes", "ppo.speedup", "processes-{}", BLUE, "o"),
-    ("prl: threads", "ppo.speedup", "threads-{}", GREEN, "o"),
+    ("PyTorch: vector processes", "ppo.speedup", "torch-parallel-{}", ORANGE, "s"),
+    ("prl: MPI", "ppo.speedup", "mpi-{}", BLUE, "o"),
+    ("prl: MPI, all-reduce", "ppo.speedup", "mpi-{}-split", BLUE, "P"),
+    ("prl: processes", "ppo.speedup", "processes-{}", BLUE, "s"),
+    ("prl: threads", "ppo.speedup", "threads-{}", BLUE, "v"),
 )
 _SHARES = (
     ("weights, Ray", "ppo.weights_share", "torch-ray-{}", BLUE, "^"),
@@ -70,8 +71,8 @@ def _by_workers(name: str, records: RecordSet, series: _Series, reported: list[L
 def speedup_figure(documents: Documents, records: RecordSet) -> Figure | None:
     distributed = {row["workers"]: row["speedup"] for row in documents.rows("D4.scaling") if row["workers"] > 1}
     parallel = {row["workers"]: row["speedup"] for row in documents.rows("D4.speed") if "parallel" in row["configuration"]}
-    forms = (("reported: distributed PPO", BLACK, distributed), ("reported: parallel PPO", SKY, parallel))
-    reported = [Line(label, colour, list(points), list(points.values()), "x--") for label, colour, points in forms]
+    forms = (("reported: distributed PPO", "x--", distributed), ("reported: parallel PPO", "+", parallel))
+    reported = [Line(label, BLACK, list(points), list(points.values()), form) for label, form, points in forms]
     return _by_workers("speedup", records, _SPEEDUPS, reported, "speedup over the program's\nown single process")
 
 
