@@ -34,7 +34,7 @@ from experiments.problem.sizing import (
 from experiments.problem.study_text import Group, Options, words_of
 from prl.advice.phrases import duration
 from prl.advice.problem import Budget
-from prl.modes import BY_NETWORK, FEWEST_LAUNCHES, takes_lag_correction
+from prl.modes import BY_NETWORK, FEWEST_LAUNCHES, SYNCHRONOUS, takes_lag_correction
 from prl.options import given
 
 # The rest of the budget is for runs that take longer than guessed.
@@ -98,6 +98,8 @@ def _group(name: str, comment: str, keys: Options, modes: list[Mode], seconds: C
 def _timing_group(timings: Timings, weak: bool, launches: int) -> Group:
     options = {"rounds": timings.rounds(weak), **timings.probe.steady_options}
     modes = [mode for mode in timings.modes if mode.weak == weak]
+    # The variants are launched last, so a budget that ends early still has threads, processes and MPI.
+    modes.sort(key=lambda mode: mode.form != SYNCHRONOUS)
     scaling = "weak" if weak else "strong"
     comment = "The workers share one problem. Each replicate is a short timing, taken in turns with the serial run."
     if weak:
@@ -191,7 +193,7 @@ class Design:
                     "A busy machine can cause this too."
                 )
         if launches < FEWEST_LAUNCHES or self._lacks_basic_modes(modes, timings):
-            self.left_out.append(self._budget_for_basic_modes(modes))
+            self.left_out.insert(0, self._budget_for_basic_modes(modes))
         if environments < self._mpi_cores and not counts:
             self.left_out.append(
                 f"Strong scaling ends at one worker for each environment, and --envs is {environments}."
@@ -250,7 +252,7 @@ class Design:
     def _budget_for_basic_modes(self, modes: list[Mode]) -> str:
         seconds = FEWEST_LAUNCHES * Timings(self._probe, basic_modes(self._probe, self._usable(modes))).pass_seconds
         seconds = (seconds + self._budget.used()) / _PLANNED_SHARE + REPORT_SECONDS
-        return f"Enough timings to rank the basic modes are predicted to fit into --budget {math.ceil(seconds / 60)}m."
+        return f"Enough timings to rank the modes are predicted to fit into --budget {math.ceil(seconds / 60)}m."
 
     def _remedy(self, modes: list[Mode]) -> str:
         seconds = seconds_for_whole_trainings(self._probe, modes) / (1 - _TIMING_SHARE)

@@ -268,6 +268,14 @@ def test_a_budget_that_cannot_rank_the_basic_modes_names_one_that_can(task_for):
     assert advice(task) == []
 
 
+def test_threads_processes_and_mpi_are_launched_before_any_variant(task_for):
+    first_pass = [
+        run for run in runs_of(task_for("--budget", "10m")) if run.cell.group == "strong" and run.replicate == 1
+    ]
+    is_variant = [len(run.cell.name.split("-")) > 3 for run in first_pass if run.cell.workers > 1]
+    assert any(is_variant) and is_variant == sorted(is_variant)
+
+
 def test_a_larger_budget_extends_an_unedited_study_and_keeps_its_runs(task_for, monkeypatch):
     before = {run.record for run in runs_of(task_for("--budget", "30s"))}
     faster = replace(WORKLOAD, collect_seconds=0.02, learn_seconds=0.1)
