@@ -12,6 +12,7 @@ expected, 2 on bad input, 130 after Ctrl-C.
 from __future__ import annotations
 
 import fcntl
+import io
 import json
 import os
 import subprocess
@@ -19,7 +20,7 @@ import sys
 import textwrap
 import time
 from collections.abc import Callable, Iterator
-from contextlib import chdir, contextmanager
+from contextlib import chdir, contextmanager, redirect_stdout
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -352,7 +353,8 @@ def open_claims_of(task: Task) -> OpenClaims:
 
 def report_headline(task: Task) -> None:
     """Writes a first report. Its tables are not printed, because the run ends by printing the final ones."""
-    _output_of_report(task, "--tables-only")
+    with redirect_stdout(io.StringIO()):
+        report(task, with_claims=False)
     print(f"the documents' tables can be read while the other studies run: {task.output}/report.html", flush=True)
 
 

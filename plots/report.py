@@ -241,6 +241,9 @@ def open_claims(records: Path) -> dict[str, list[str]]:
 
 
 def _run(options: argparse.Namespace) -> str:
+    for folder in options.folders:
+        if not records_in(folder).exists():
+            raise ValueError(f"{folder} is missing")
     if options.open_claims:
         return json.dumps(open_claims(options.records))
     latex = "latex" in options.format

@@ -38,7 +38,8 @@ def _assemble(tree: Path, release: str, build: Path) -> None:
     (tree / "build").symlink_to(build)
     (tree / ".venv").symlink_to(sys.prefix)
     # The releases' tests read the reference run from a folder that is named after the machine that made it then.
-    (tree / "results/reference/amd-epyc-avx2-2-cores").symlink_to(REFERENCE.name)
+    if REFERENCE.is_dir():
+        (tree / "results/reference/amd-epyc-avx2-2-cores").symlink_to(REFERENCE.name)
 
 
 def _failed_tests(release: str, build: Path, pytest_arguments: list[str]) -> list[str]:

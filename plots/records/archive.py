@@ -57,8 +57,7 @@ def unpacked(folder: Path, pattern: str = "*.tar.xz") -> Iterator[Path]:
 
 def plan_in(folder: Path) -> dict[str, Any]:
     """The plan of a result folder, without unpacking the studies' archives. Raises RecordError."""
-    # A profile's folder of records is absent before its first run, and then gets the advice below.
-    if folder.name != "records" and not folder.exists():
+    if folder.name.endswith((".tar.xz", ".json")) and not folder.exists():
         raise RecordError(f"{folder} is missing")
     for pattern in ("plan.tar.xz", "*.tar.xz"):
         with unpacked(records_in(folder), pattern) as files:
