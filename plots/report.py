@@ -242,7 +242,7 @@ def open_claims(records: Path) -> dict[str, list[str]]:
 
 def _run(options: argparse.Namespace) -> str:
     for folder in options.folders:
-        if not records_in(folder).exists():
+        if not folder.exists() and not Path(f"{folder}.tar.xz").exists():
             raise ValueError(f"{folder} is missing")
     if options.open_claims:
         return json.dumps(open_claims(options.records))
