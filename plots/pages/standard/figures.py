@@ -103,7 +103,7 @@ def workers_axis(axes: Axes, curves: Sequence[Curve]) -> list[int]:
 
 
 def _mode_colours(group: Group) -> dict[str, str]:
-    """By label, the colour that a mode has in every line figure of its study. The serial run is black.
+    """Maps each mode's label to its colour in all line figures of the study. The serial run is black.
 
     The modes with learning curves come first, because those curves have no markers that could tell them apart.
     """
