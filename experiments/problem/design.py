@@ -249,15 +249,18 @@ class Design:
                 return timings, max(timings.launches(seconds), self._probe.earlier_group("strong")["replicates"])
         raise ValueError(f"no parallel mode can run this problem: {self._refusals[modes[0]]}")
 
+    def _budget_option(self, run_seconds: float) -> str:
+        """The option for a budget that holds runs of this length, the planning and the report."""
+        seconds = (run_seconds + self._budget.used()) / _PLANNED_SHARE + REPORT_SECONDS
+        return f"--budget {math.ceil(seconds / 60)}m"
+
     def _budget_for_basic_modes(self, modes: list[Mode]) -> str:
         seconds = FEWEST_LAUNCHES * Timings(self._probe, basic_modes(self._probe, self._usable(modes))).pass_seconds
-        seconds = (seconds + self._budget.used()) / _PLANNED_SHARE + REPORT_SECONDS
-        return f"Enough timings to rank the modes are predicted to fit into --budget {math.ceil(seconds / 60)}m."
+        return f"Enough timings to rank the modes are predicted to fit into {self._budget_option(seconds)}."
 
     def _remedy(self, modes: list[Mode]) -> str:
         seconds = seconds_for_whole_trainings(self._probe, modes) / (1 - _TIMING_SHARE)
-        seconds = (seconds + self._budget.used()) / _PLANNED_SHARE + REPORT_SECONDS
-        return f"Trainings of full length are predicted to fit into --budget {math.ceil(seconds / 60)}m."
+        return f"Trainings of full length are predicted to fit into {self._budget_option(seconds)}."
 
     def _training_groups(self, modes: list[Mode], timing_seconds: float) -> list[Group]:
         if self._probe.episode_seconds is None:
