@@ -32,6 +32,7 @@
 ## Test and develop
 ##   make test-quick                     train every algorithm in every CPU mode, and write a report
 ##   make test [PRESET=release]          run the main tests; ALL=rest runs the others, ALL=1 both
+##   make test ALL=pages                 run only those others that test the reports and the manual
 ##   make docs [REPORTS=1]               build the manual in build/site/; REPORTS=1 adds the results
 ##   make lint                           run ruff, mypy, clang-format and clang-tidy on newer files
 ##   make format, make check, make tidy  format the C++; check its format and layers; run clang-tidy
@@ -75,6 +76,9 @@ endif
 
 build_dir := $(if $(filter release,$(PRESET)),build,build-$(PRESET))
 python := .venv/bin/python
+# Two make commands may run side by side, as in .ci/run, but two builds in one folder would damage each other.
+one_build_at_a_time := flock $(build_dir)/build.lock
+ninja := $(one_build_at_a_time) ninja -C $(build_dir)
 setup_log := build/setup.log
 packages := build/packages.stamp
 python_packages := .venv/requirements.stamp .venv/import-path.stamp
@@ -122,25 +126,32 @@ help:
 # A wrong name is reported before the build.
 reproduce: $(build_dir)/configured.stamp $(python_packages) $(reproduce_needs) | $(if $(filter build test bench install,$(MAKECMDGOALS)),build)
 	@$(python) -m experiments.reproduce --list --profile $(PROFILE) --only "$${ONLY-}" $(OPTIONS) >/dev/null
-	@ninja -C $(build_dir) -j $(JOBS) $(reproduce_programs)
+	@$(ninja) -j $(JOBS) $(reproduce_programs)
 	@$(python) -m experiments.reproduce --profile $(PROFILE) --prl $(build_dir)/prl --only "$${ONLY-}" $(OPTIONS)
 
 # CTEST_ARGS may name any test, so it selects from all of them.
 ALL ?= $(if $(CTEST_ARGS),1,0)
-ifneq (,$(and $(filter test,$(MAKECMDGOALS)),$(filter-out 0 1 rest,$(ALL))))
-  $(error ALL=$(ALL) is not known; it is one of: 0 1 rest)
+ifneq (,$(and $(filter test,$(MAKECMDGOALS)),$(filter-out 0 1 rest pages,$(ALL))))
+  $(error ALL=$(ALL) is not known; it is one of: 0 1 rest pages)
 endif
-all_tests := $(filter-out 0,$(ALL))
-test_labels := $(if $(all_tests),$(if $(filter rest,$(ALL)),--label-exclude main),--label-regex main)
+all_tests := $(filter 1 rest,$(ALL))
+test_labels_0 := --label-regex main
+test_labels_rest := --label-exclude main
+test_labels_pages := --label-regex pages
+test_programs := $(if $(filter pages,$(ALL)),$(program_targets),main_test_programs)
+test_progress := $(build_dir)/test_progress.log
 
 # The numbers of pytest's workers are part of the configuration.
 test: $(if $(all_tests),build $(ray),$(build_dir)/configured.stamp) $(python_packages) | $(if $(filter build reproduce bench install,$(MAKECMDGOALS)),build)
 	@grep -qx 'PRL_JOBS:STRING=$(JOBS)' $(build_dir)/CMakeCache.txt \
-	  || cmake -DPRL_JOBS:STRING=$(JOBS) $(build_dir) >>$(build_dir)/configure.log
-	@ninja -C $(build_dir) -j $(JOBS) main_test_programs
-	@ctest --preset $(PRESET) --parallel $(JOBS) --no-label-summary $(test_labels) $(CTEST_ARGS)
+	  || $(one_build_at_a_time) cmake -DPRL_JOBS:STRING=$(JOBS) $(build_dir) >>$(build_dir)/configure.log
+	@$(ninja) -j $(JOBS) $(test_programs)
+	@: >$(test_progress)
+	@tail --follow --lines=+1 --pid=$$$$ $(test_progress) & \
+	  ctest --preset $(PRESET) --parallel $(JOBS) --no-label-summary $(test_labels_$(or $(ALL),0)) $(CTEST_ARGS)
+	@$(if $(filter 0,$(ALL)),,sort -rn $(test_progress) | sed -n -e '1i The costliest Python test files:' -e 1,10p)
 	@awk -f tools/test_counts.awk $(build_dir)/Testing/Temporary/LastTest.log
-	@$(if $(all_tests),,echo "These were the main tests. 'make test ALL=rest' runs the others, and 'make test ALL=1' runs both.")
+	@$(if $(filter-out 0,$(ALL)),,echo "These were the main tests. 'make test ALL=rest' runs the others, and 'make test ALL=1' runs both.")
 
 test-quick: prl $(python_packages)
 	@PRL_BUILD_DIR=$(build_dir) $(python) -m pytest -q -p no:cacheprovider -n $(if $(filter 1,$(JOBS)),0,2) tests/cli/test_quick.py
@@ -188,10 +199,10 @@ regress: build $(python_packages)
 	  $(if $(strip $(own_torch)$(CMAKE_ARGS)),--cmake-arguments '$(own_torch) $(CMAKE_ARGS)')
 
 build: $(build_dir)/configured.stamp
-	@ninja -C $(build_dir) -j $(JOBS)
+	@$(ninja) -j $(JOBS)
 
 prl: $(build_dir)/configured.stamp
-	@ninja -C $(build_dir) -j $(JOBS) $(program_targets)
+	@$(ninja) -j $(JOBS) $(program_targets)
 
 install: build
 	@cmake --install $(build_dir) --prefix "$(PREFIX)"
@@ -292,7 +303,7 @@ check:
 	@python3 tests/check_include_layers.py .
 
 lint: $(build_dir)/configured.stamp .venv/requirements-lint.stamp
-	@ninja -C $(build_dir) prl_build_info_file >/dev/null
+	@$(ninja) prl_build_info_file >/dev/null
 	@$(python) tools/lint.py --build $(build_dir)
 
 tidy: build

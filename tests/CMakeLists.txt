@@ -207,8 +207,10 @@ set_tests_properties(mpi_pair_averaging_test_3 mpi_pair_averaging_test_4 PROPERT
 add_test(NAME include_layers
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check_include_layers.py ${CMAKE_SOURCE_DIR})
 
+# `make test` shows the progress log while the tests run.
 function(prl_add_pytest name)
-  add_test(NAME pytest_${name} COMMAND ${Python3_EXECUTABLE} -m pytest -q -p no:cacheprovider --durations=100 ${ARGN}
+  add_test(NAME pytest_${name} COMMAND ${Python3_EXECUTABLE} -m pytest -q -p no:cacheprovider --durations=100
+    --continue-on-collection-errors --progress-log=${CMAKE_BINARY_DIR}/test_progress.log ${ARGN}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(pytest_${name} PROPERTIES TIMEOUT 7200 ENVIRONMENT "PRL_BUILD_DIR=${CMAKE_BINARY_DIR}")
 endfunction()
@@ -221,6 +223,8 @@ foreach(test ${prl_main_pytests})
   prl_add_pytest(${name} ${test})
   set_tests_properties(pytest_${name} PROPERTIES LABELS main COST 10)
 endforeach()
+# The longest one starts first.
+set_tests_properties(pytest_plots_report PROPERTIES COST 20)
 list(TRANSFORM prl_main_pytests PREPEND --deselect= OUTPUT_VARIABLE prl_without_main_pytests)
 
 # These count all processes of a user, or all network namespaces of the machine, so nothing may run beside them.
@@ -253,7 +257,10 @@ endfunction()
 # xdist would leave the files with the fewest tests to the end, and some of those take longest.
 prl_add_long_pytest(cli 1000 -n ${prl_cores_and_one} --no-loadscope-reorder
   --ignore ${prl_counts_processes} --deselect ${prl_counts_namespaces} tests/cli)
-prl_add_long_pytest(python 300 -n ${prl_half_and_one} tests/python tests/experiments tests/plots tests/tools)
+prl_add_long_pytest(python 200 -n ${prl_half_and_one} tests/python tests/experiments tests/tools)
+# `make test ALL=pages` runs this group alone, and builds only the program for it.
+prl_add_long_pytest(pages 100 -n ${prl_cores} tests/plots)
+set_tests_properties(pytest_pages PROPERTIES LABELS pages)
 if(PRL_NATIVE AND CMAKE_BUILD_TYPE STREQUAL "Release")
   prl_add_long_pytest(package 150 -n 2 tests/package)
 endif()

@@ -112,7 +112,15 @@ def pytest_collection_finish():
     gc.freeze()
 
 
+def pytest_addoption(parser):
+    parser.addoption("--progress-log", metavar="FILE", help="append each failure and each file's CPU seconds to FILE")
+
+
 def pytest_configure(config):
+    if path := config.getoption("--progress-log"):
+        from progress_log import ProgressLog
+
+        config.pluginmanager.register(ProgressLog(path, is_xdist_worker=hasattr(config, "workerinput")))
     meaning = "prl's interpreters are forked from one with 'gymnasium' or 'torch', or start anew with None"
     config.addinivalue_line("markers", f"preloaded(library): {meaning}")
 

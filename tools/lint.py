@@ -98,7 +98,9 @@ def inputs_digest(root: Path, unit: str, compiler_command: str) -> str:
 
 def passes(command: Sequence[str]) -> bool:
     program = Path(sys.executable).with_name(command[0])
-    result = subprocess.run([str(program), *command[1:]], cwd=ROOT, capture_output=True, text=True, check=False)
+    # clang-tidy can take minutes, so it gives way to the tests that CI runs beside it.
+    nice = ["nice"] if command[0] == "clang-tidy" else []
+    result = subprocess.run([*nice, str(program), *command[1:]], cwd=ROOT, capture_output=True, text=True, check=False)
     if result.returncode != 0:
         print(f"lint: {command[0]} failed\n{result.stdout}{result.stderr}", flush=True)
     return result.returncode == 0

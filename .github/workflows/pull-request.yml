@@ -41,30 +41,56 @@ jobs:
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
 
+      # actions/cache would save nothing after a failed step.
+      - name: Restore the list of files that have passed clang-tidy
+        uses: actions/cache/restore@v6
+        with:
+          path: ~/.cache/prl
+          key: clang-tidy-${{ github.sha }}
+          restore-keys: clang-tidy-
+
       - name: Allow the network namespaces that keep Ray on loopback
         run: |
           sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
           tools/system_packages.sh build/setup.log isolation
 
-      - name: Test
-        run: make test ALL=1
-
+      # The quick checks come first, and each check runs even if an earlier one has failed.
       - name: Lint
         run: make lint
 
+      - name: Keep the list of files that have passed clang-tidy
+        if: ${{ !cancelled() }}
+        uses: actions/cache/save@v6
+        with:
+          path: ~/.cache/prl
+          key: clang-tidy-${{ github.sha }}
+
       - name: Build the manual
+        if: ${{ !cancelled() }}
         run: make docs REPORTS=1
 
       - name: Keep the manual
+        if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v7
         with:
           name: manual
           path: build/site/
+          if-no-files-found: ignore
+
+      - name: Test the pages
+        if: ${{ !cancelled() }}
+        run: make test ALL=pages
+
+      - name: Run the other tests
+        if: ${{ !cancelled() }}
+        run: make test ALL=1 CTEST_ARGS="--exclude-regex pytest_pages"
 
       - name: Reproduce the smoke profile
+        if: ${{ !cancelled() }}
         run: make reproduce PROFILE=smoke
 
       - name: Check that every study has measured rows
+        if: ${{ !cancelled() }}
         run: .venv/bin/python -m experiments.check_report --profile smoke
 
       - name: Keep the report

@@ -79,14 +79,32 @@ def files(folder: Path) -> dict[str, bytes]:
     return {str(path.relative_to(folder)): path.read_bytes() for path in sorted(folder.rglob("*")) if path.is_file()}
 
 
+# Figures take most of a report's time, so only one study's are drawn again.
+REDRAW = """
+import sys
+from matplotlib.figure import Figure
+from plots.report import main
+
+records, whole, one_study = sys.argv[1:]
+savefig, Figure.savefig = Figure.savefig, lambda *_, **__: None
+assert main(["--records", records, "--output", whole]) == 0
+Figure.savefig = savefig
+assert main(["--records", records, "--output", one_study, "--only", "reinforce"]) == 0
+"""
+
+
 def test_same_records_give_the_same_bytes(report: Report, copied: Path, tmp_path: Path) -> None:
     """In a process of its own, from elsewhere, beside a file that the plan does not name."""
     (copied / "wait.serial.9-0123456789.json").write_text("{", encoding="utf-8")
-    command = [sys.executable, "-m", "plots.report", "--records", str(copied), "--output", str(tmp_path / "again")]
+    command = [sys.executable, "-c", REDRAW, copied, tmp_path / "whole", tmp_path / "one"]
     again = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
-    assert files(tmp_path / "again") == files(report.folder)
-    assert {"report.md", "report.html", "figures/speedup.svg"} <= files(report.folder).keys()
     assert again.partition("\nreport:")[0] == report.terminal
+    first, whole, one_study = map(files, (report.folder, tmp_path / "whole", tmp_path / "one"))
+    assert {"report.md", "report.html", "figures/speedup.svg"} <= first.keys() == whole.keys()
+    with_figure = [name for name in first if name.endswith((".svg", ".html")) and re.search(rb"<svg|<img", first[name])]
+    assert [name for name in first if whole[name] != first[name] and name not in with_figure] == []
+    assert "<svg" in one_study["figures/reinforce-curves.svg"].decode()
+    assert [name for name in one_study if one_study[name] != first[name] and name.endswith(".svg")] == []
 
 
 def test_page_needs_no_other_file_and_holds_no_date(report: Report) -> None:
@@ -184,7 +202,7 @@ def test_a_mistyped_folder_is_named_without_the_advice_to_measure(tmp_path, caps
 def test_rows_without_records_read_not_run(copied: Path, tmp_path: Path) -> None:
     for path in copied.glob("wait.mpi-8.*.json"):
         path.unlink()
-    write_report(copied, tmp_path)
+    write_report(copied, tmp_path, only=["ppo"])
     page = (tmp_path / "studies/ppo.md").read_text(encoding="utf-8")
     assert "| no record yet |" in page.partition("<!-- not_run -->")[2].partition("## Method")[0]
 
@@ -249,7 +267,7 @@ def test_different_bits_are_shown(report: Report, copied: Path, tmp_path: Path) 
     record = json.loads(path.read_text(encoding="utf-8"))
     record["parameters_digest"] = "0"
     path.write_text(json.dumps(record), encoding="utf-8")
-    write_report(copied, tmp_path)
+    write_report(copied, tmp_path, only=["ppo"])
     assert "different parameters" in (tmp_path / "studies/ppo.md").read_text(encoding="utf-8")
     assert "different parameters" not in (report.folder / "studies/ppo.md").read_text(encoding="utf-8")
 

@@ -34,8 +34,8 @@ def test_make_accepts_its_commands_and_they_cover_the_local_checks() -> None:
     for words in commands:
         dry_run = subprocess.run([*words, "--dry-run"], cwd=ROOT, capture_output=True, text=True)
         assert dry_run.returncode == 0, dry_run.stderr
-    local = re.findall(r"section make (\w+)", (ROOT / ".ci/run").read_text())
-    assert set(local) <= {words[1] for words in commands}
+    local = re.findall(r"section \S+ make (\w+)", (ROOT / ".ci/run").read_text())
+    assert local and set(local) <= {words[1] for words in commands}
 
 
 def test_the_regression_check_accepts_its_options() -> None:
