@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from itertools import cycle
 from statistics import median
 
 from experiments.criteria.quantities import SAME_WORK, updates_per_step
-from experiments.criteria.run_traits import differ_in_length
+from experiments.criteria.run_traits import Runs, differ_in_length
 from experiments.planning.quick import GRID_STUDY, is_in_grid
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
@@ -22,7 +22,7 @@ from plots.records import RecordSet
 from plots.render.blocks import Figure, Paragraph, Row, Table
 from plots.render.formats import NOTHING, inline_cell, whole, with_interval
 from plots.render.text import literal
-from prl.modes import FIVE_MODES, MODES, label_in_csv
+from prl.modes import FIVE_MODES, MODES, label_in_csv, label_in_curve_csv
 
 GPU = "gpu-learner"
 NOT_RUN = "not run"
@@ -37,6 +37,15 @@ def csv_label(label: str) -> str:
     name, *mark = label.partition(" (oversubscribed)")
     released = "rollout threads, GPU learner" if name == _MODES[GPU] else label_in_csv(name)
     return "".join([released, *mark])
+
+
+def with_curve_csv_labels(table: Table) -> Table:
+    """The table of the scaling curve or of the caveats, with the released labels of modes in its CSV file."""
+    rows = []
+    for row in table.rows:
+        label, *others = row.cells
+        rows.append(Row((csv_label(label_in_curve_csv(str(label))), *others)))
+    return replace(table, data=replace(table, rows=tuple(rows)))
 
 
 @dataclass(frozen=True)
@@ -100,6 +109,15 @@ def controls_table(grid: Grid, records: RecordSet) -> list[Table]:
     return [Table("controls", title, columns, tuple(rows), figures, figures)] if rows else []
 
 
+def _timed_other_rounds(mode: str, runs: Runs, serial_runs: Runs) -> bool:
+    # A round of asynchronous PPO has a batch for each worker, so the same rounds have more steps.
+    if mode == "asynchronous":
+        round_counts = {run["counts"]["rounds"] for run in (*runs.values(), *serial_runs.values())}
+        if len(round_counts) == 1:
+            return False
+    return differ_in_length(runs, serial_runs)
+
+
 def grid_caveats(grid: Grid, records: RecordSet) -> list[Table]:
     """A table of the speedups that the cores cannot explain or whose runs did other work, if there are any."""
     rows = []
@@ -110,10 +128,10 @@ def grid_caveats(grid: Grid, records: RecordSet) -> list[Table]:
             updates = [median(map(updates_per_step, records.runs[cell].values())) for cell in speedup.cells]
             if max(updates) > SAME_WORK * min(updates):
                 rows.append(Row((_MODES[mode], literal(task), "Its updates per step differ from the serial run's.")))
-            # A round of asynchronous PPO has a batch for each worker, so the same rounds have more steps.
-            if mode != "asynchronous" and differ_in_length(*(records.runs[cell] for cell in speedup.cells)):
+            if _timed_other_rounds(mode, *(records.runs[cell] for cell in speedup.cells)):
                 rows.append(Row((_MODES[mode], literal(task), "It timed other rounds than the serial run.")))
-    return [Table("caveats", "Speedups to distrust", ("parallel mode", "task", "reason"), tuple(rows))] if rows else []
+    table = Table("caveats", "Speedups to distrust", ("parallel mode", "task", "reason"), tuple(rows))
+    return [with_curve_csv_labels(table)] if rows else []
 
 
 def unlike_rounds(machines: Sequence[RecordSet]) -> list[Paragraph]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from itertools import cycle
 
 from experiments.planning.quick import CURVE_GROUP, GRID_STUDY, is_in_curve
@@ -10,12 +9,13 @@ from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
 from plots.figures.canvas import open_canvas
 from plots.figures.drawing import BLACK, PALETTE
+from plots.pages.grid import with_curve_csv_labels
 from plots.records import RecordSet
 from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING, with_interval
 from plots.render.text import literal
 from prl.measuring.estimates import FEWEST
-from prl.modes import MODES, label_in_csv
+from prl.modes import MODES
 
 _Curve = dict[int, Measured]  # by the number of workers, with the learner of a pipeline that fits the cores
 _PREFIX = f"{GRID_STUDY}.{CURVE_GROUP}-"
@@ -102,6 +102,5 @@ def curve_blocks(records: RecordSet) -> list[Block]:
     numeric = frozenset(range(1, len(columns)))
     title = f"{_problem(records)}, at native cost"
     table = Table("scaling_curve", f"Speedup of {literal(title)}", columns, tuple(rows), numeric, numeric - {1})
-    released = tuple(Row((label_in_csv(str(row.cells[0])), *row.cells[1:])) for row in rows)
-    table = replace(table, data=replace(table, rows=released))
+    table = with_curve_csv_labels(table)
     return [Heading(2, "How many workers"), _figure(curves, counts, title), table, Paragraph(_METHOD)]

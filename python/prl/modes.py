@@ -105,6 +105,7 @@ class _Row:
         return {name.removeprefix("--"): value for name, value in zip(words[::2], words[1::2], strict=True)}
 
 
+# Users' study files name these lists, so each keeps the modes that it was released with.
 _GRID = ("grid",)
 _BOTH = ("grid", "curve")
 MODES = (
@@ -115,7 +116,7 @@ MODES = (
     _Row("processes-all-reduce", "all-reduce processes", "processes", ALL_REDUCE, _GRID),
     _Row("mpi-all-reduce", "all-reduce MPI", "mpi", ALL_REDUCE, _BOTH),
     _Row("mpi-messages", "all-reduce MPI messages", "mpi", MESSAGES, _GRID),
-    _Row("learner-threads", "learner threads", "threads", BY_NETWORK, _BOTH),
+    _Row("learner-threads", "learner threads", "threads", BY_NETWORK, _GRID),
     _Row("processes-learner-threads", "processes with learner threads", "processes", BY_NETWORK),
     _Row("fitted-pipeline", "pipelined, one worker fewer", "threads", PIPELINED, _BOTH, spares_a_core=True),
     _Row("pipelined", "pipelined threads", "threads", PIPELINED, _GRID),
@@ -139,11 +140,21 @@ _CSV_LABELS = {
     "learner-threads": "a learner thread for each network",
     "fitted-pipeline": "pipeline that fits the cores",
 }
+# scaling_curve.csv and caveats.csv were released with other labels for two modes than the grid's files.
+_CURVE_CSV_LABELS = _CSV_LABELS | {
+    "threads-all-reduce": "threads that share each update",
+    "mpi-all-reduce": "all-reduce, MPI shared memory",
+}
 
 
 def label_in_csv(label: str) -> str:
     """What CSV files call the row of MODES that has this label. Any other label is returned as it is."""
     return next((_CSV_LABELS.get(row.name, label) for row in MODES if row.label == label), label)
+
+
+def label_in_curve_csv(label: str) -> str:
+    """What scaling_curve.csv and caveats.csv call the row of MODES that has this label."""
+    return next((_CURVE_CSV_LABELS.get(row.name, label) for row in MODES if row.label == label), label)
 
 
 def with_usual_names(text: str) -> str:

@@ -51,7 +51,17 @@ def test_only_records_with_smaller_asynchronous_batches_get_a_note(records):
     grid = grid_of(records)
     older, newer = (with_asynchronous_rounds(records, factor) for factor in (1, 2))
     assert len(speed_blocks(grid, older)[2].text) > len(speed_blocks(grid, newer)[2].text)
-    assert unlike_rounds([newer, newer]) == []
+
+
+def test_only_a_task_whose_serial_rounds_differ_between_machines_is_named(records):
+    cell = "workers.grid_cheetah-serial"
+    longer = copy.deepcopy(records.runs[cell])
+    for run in longer.values():
+        run["configuration"]["steps_per_round"] *= 2
+    (warning,) = unlike_rounds([records, replace(records, runs=dict(records.runs) | {cell: longer})])
+    named = [task for task in grid_of(records).serial_speeds if task in warning.text]
+    assert named == [records.plan["cells"][cell]["title"]]
+    assert unlike_rounds([records, with_asynchronous_rounds(records, 1)]) == []
 
 
 @pytest.mark.parametrize(

@@ -7,6 +7,7 @@ import tarfile
 import tomllib
 from copy import deepcopy
 from dataclasses import replace
+from math import nan
 
 import pytest
 from history import skip_without_commit
@@ -19,6 +20,7 @@ from traced_intervals import formatted_intervals, untraced
 from experiments.check_report import missing
 from experiments.planning.study import EARLIER_FOLDER, load_studies
 from plots import difference
+from plots.estimates.checks import bound_faults
 from plots.pages.grid import grid_of
 from plots.pages.grid_answer import _rankings
 from plots.pages.headline import headline_tables
@@ -38,6 +40,7 @@ from plots.verdicts.amendments import amendments_of
 from plots.verdicts.export import verdict_data
 from plots.verdicts.material import gather
 from plots.verdicts.rules import Rules
+from prl.statistics import Estimate
 
 RELEASED = ROOT / "tests/released/f21396c9/records"
 
@@ -206,7 +209,10 @@ def test_the_reference_is_from_one_clean_commit_and_fails_only_the_checks_that_t
     assert re.fullmatch("[0-9a-f]+", commit)
     # The run is kept as it came out, since repeating it until no timing strays would select for luck.
     strays = {"as_is.processes-4", "as_is.mpi-4", "workers.grid_pendulum-control"}
-    assert {estimate.subject for estimate in reference.estimates if estimate.faults} <= strays
+    for estimate in reference.estimates:
+        if estimate.faults:
+            assert estimate.subject in strays, estimate.id
+            assert list(estimate.faults) == bound_faults(estimate, Estimate(estimate.bound, nan, nan, 1)), estimate.id
 
 
 def test_the_tables_of_a_whole_run_fit_a_terminal(reference):
