@@ -11,6 +11,7 @@ from plots.released.pages.answers import answers
 from plots.render.blocks import Bullets, Paragraph
 
 GRID_FIGURE = readme.ROOT / "docs/stopwatch.svg"
+LONG_GRID = readme.REFERENCE.with_name("grid")
 
 
 def with_tables(text: str, records: Path) -> str:

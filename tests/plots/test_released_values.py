@@ -5,6 +5,7 @@ import lzma
 
 import pytest
 from program import ROOT, read_json
+from released_columns import changed_headers
 
 from plots.report import write_report
 
@@ -28,3 +29,15 @@ def test_only_the_listed_values_have_changed(tmp_path):
         for loss in losses
         for mode in ("pipelined", "asynchronous")
     }
+
+
+@pytest.mark.parametrize("records", ["quick.tar.xz", "long_training"])
+def test_the_runs_of_5e01ed61_keep_their_values_and_columns(tmp_path, monkeypatch, records):
+    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)
+    release = RELEASE.with_name("5e01ed61")
+    released = json.loads(lzma.decompress((release / "values.json.xz").read_bytes()))[records]
+    write_report(release / records, tmp_path)
+    today = {row["id"]: row["value"] for row in read_json(tmp_path / "estimates.json")["estimates"]}
+    assert released and released.keys() <= today.keys()
+    assert {name for name, value in released.items() if today[name] != pytest.approx(value)} == set()
+    assert changed_headers(tmp_path, records, release.name) == {}

@@ -7,6 +7,7 @@ import pytest
 from program import ROOT
 
 NEED_A_PEER = ("benchmarks.peers.", "benchmarks.typed.", "benchmarks.advice.environments", "prl.trainers.sb3")
+RELEASES = sorted(folder.name for folder in (ROOT / "tests/released").iterdir() if folder.is_dir())
 
 
 def has(module, name):
@@ -18,7 +19,7 @@ def has(module, name):
     return hasattr(owner, last) or last in getattr(owner, "__dataclass_fields__", ())
 
 
-@pytest.mark.parametrize("release", ["f21396c9", "1ba96ee3", "6e872db0", "4d877aed", "96d99820", "fe86b803"])
+@pytest.mark.parametrize("release", RELEASES)
 def test_the_public_names_of_a_release_are_there(release):
     missing = []
     for line in (ROOT / "tests/released" / release / "python_names.txt").read_text().splitlines():

@@ -1,4 +1,4 @@
-"""Every flag of fe86b803 is still offered, with each of its choices."""
+"""Every flag of fe86b803 and 5e01ed61 is still offered, with each of its choices."""
 
 import re
 import subprocess
@@ -7,7 +7,7 @@ import tomllib
 import pytest
 from program import PRL, ROOT
 
-RELEASED = tomllib.loads((ROOT / "tests/released/fe86b803/flags.toml").read_text())
+RELEASES = [tomllib.loads(path.read_text()) for path in ROOT.glob("tests/released/*/flags.toml")]
 
 
 def flags_of(command):
@@ -19,6 +19,7 @@ def flags_of(command):
     return flags
 
 
-@pytest.mark.parametrize("command", RELEASED)
+@pytest.mark.parametrize("command", sorted(set().union(*RELEASES)))
 def test_a_command_keeps_its_flags(command):
-    assert set(RELEASED[command].split()) - flags_of(command) == set()
+    released = {flag for release in RELEASES for flag in release.get(command, "").split()}
+    assert released - flags_of(command) == set()
