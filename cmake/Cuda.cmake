@@ -21,6 +21,7 @@ endif()
 # WSL has /dev/dxg for a GPU of any maker. Naming architectures asks for kernels too.
 if(PRL_CUDA STREQUAL "ON" OR (NOT PRL_CUDA STREQUAL "OFF" AND (prl_has_nvidia_gpu OR EXISTS /dev/dxg OR PRL_CUDA_ARCHITECTURES)))
   prl_find_nvcc(prl_nvcc prl_nvcc_fault)
+  set(prl_nvcc_advice "Install a CUDA toolkit of version 12 or later, or set CUDACXX to its nvcc.")
   if(NOT prl_nvcc_fault)
     prl_choose_cuda_code("${prl_nvcc}" "${prl_capabilities}" prl_cuda_code prl_cuda_target_names)
     # check_language() would keep an earlier failure for ever.
@@ -31,10 +32,11 @@ if(PRL_CUDA STREQUAL "ON" OR (NOT PRL_CUDA STREQUAL "OFF" AND (prl_has_nvidia_gp
     check_language(CUDA)
     if(NOT CMAKE_CUDA_COMPILER)
       prl_why_nvcc_fails("${prl_nvcc}" prl_nvcc_fault)
+      set(prl_nvcc_advice "This toolkit may not support this system's C library or C++ compiler. Set CUDACXX to the nvcc \
+of a toolkit that does, or CUDAHOSTCXX to an older compiler.")
     endif()
   endif()
 
-  set(prl_nvcc_advice "Install a CUDA toolkit of version 12 or later, or set CUDACXX to its nvcc.")
   if(NOT prl_nvcc_fault)
     # CMake asks for a default before it reads the compiler's; every target sets its own.
     set(CMAKE_CUDA_ARCHITECTURES OFF)

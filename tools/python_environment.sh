@@ -5,6 +5,7 @@
 #
 # pip's own settings (index, find-links, proxy, certificates: PIP_* and pip.conf) decide where packages come from.
 # A package whose line ends in "# optional" may be missing, as where it has no wheel for this Python.
+# With "# optional, or build PACKAGE with TOOL...", PACKAGE is then built from source in its place.
 # Exit status 1 and one line where it failed; run again, it goes on where it stopped.
 set -euo pipefail
 # shellcheck source=tools/versions.sh
@@ -39,12 +40,22 @@ started=$SECONDS
 echo "setup: installing $description..."
 echo "== $(date '+%F %T') $requirements into $directory" >>"$log"
 install() { "$directory/bin/python" -m pip install --progress-bar off "$@" >>"$log" 2>&1; }
+
+build_substitute() { # COMMENT of an optional package
+  local tools
+  [[ $1 =~ or\ build\ ([^ ]+)\ with\ (.+) ]] || return 1
+  read -ra tools <<<"${BASH_REMATCH[2]}"
+  install "${tools[@]}" || return 1
+  # An isolated build would not find the tools, since the package does not declare them.
+  PATH=$(realpath "$directory")/bin:$PATH install --no-build-isolation "${BASH_REMATCH[1]}"
+}
+
 if ! install --requirement "$requirements"; then
   grep -q '# optional' "$requirements" || fail "pip could not install $requirements"
   grep -v '# optional' "$requirements" >"$directory/required.txt" || true
   install --requirement "$directory/required.txt" || fail "pip could not install $requirements"
-  while read -r package _; do
-    install "$package" ||
+  while read -r package comment; do
+    install "$package" || build_substitute "$comment" ||
       echo "setup: going on without $package (see $log); what needs it will read 'not run', and its tests skip" >&2
   done < <(grep '# optional' "$requirements")
 fi

@@ -79,7 +79,9 @@ def test_an_nvcc_that_cannot_be_used_is_named_with_the_cause(tmp_path, version, 
     fake_nvidia_smi(tmp_path, ["8.6"])
     (tmp_path / "CMakeLists.txt").write_text(PROJECT)
     done = run(["cmake", "-GNinja", "-Bbuild", "-DPRL_CUDA=ON"], tmp_path)
-    assert done.returncode != 0 and cause in " ".join(done.stderr.split())
+    message = " ".join(done.stderr.split())
+    assert done.returncode != 0 and cause in message
+    assert ("12 or later" in message) == (version == "11.8")
 
 
 def test_make_warns_of_a_gpu_without_kernels_and_configures_again_for_another_nvcc(tmp_path):

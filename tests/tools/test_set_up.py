@@ -9,6 +9,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
+from fake_tools import script
 from program import PRL, ROOT
 
 
@@ -80,6 +81,19 @@ def test_set_up_goes_on_without_an_optional_package_alone(tmp_path, mark):
     offline = {"PIP_NO_INDEX": "1", "PATH": os.environ["PATH"]}
     done = subprocess.run(words, cwd=tmp_path, env=offline, capture_output=True, text=True, check=False)
     assert done.returncode == (0 if mark else 1) and "absent-package" in done.stderr
+
+
+def test_a_package_without_a_wheel_gives_way_to_its_substitute_which_is_built_with_its_tools(tmp_path):
+    (tmp_path / "wanted.txt").write_text("absent==1  # optional, or build other==2 with swig==4.* setuptools\n")
+    pip = """case "$*" in
+      *wanted.txt|*absent*) exit 1 ;;
+      *swig==4.*setuptools) cp /bin/true venv/bin/its-swig ;;
+      *--no-build-isolation*other==2) cd / && its-swig && touch "$OLDPWD/built" ;;
+    esac"""
+    script(tmp_path / "venv/bin/python", pip)
+    words = [ROOT / "tools/python_environment.sh", "venv", "wanted.txt", "log", "packages"]
+    done = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True, check=True)
+    assert (tmp_path / "built").exists() and done.stderr == ""
 
 
 def test_nothing_that_is_built_looks_for_libraries_in_the_working_folder():
