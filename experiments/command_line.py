@@ -44,13 +44,15 @@ _EXAMPLES = """With --env, all other options are those of prl train. Examples:
 
 A command prints lines like {"steps": 4096, "return": -310.5} or Stable-Baselines3's tables,
 or writes TensorBoard events or a CSV file below its working folder or {output}, which is a
-new folder for each run. Give --return-tag, --steps-tag, --steps-factor and --pattern once
-for all commands, or once for each."""
+new folder for each run. Give the options from --return-tag to --log-file once for all
+commands, or once for each."""
 _READING = {
     "return_tag": ("TAG", "the TensorBoard tag, column or JSON key of a command's returns"),
     "steps_tag": ("TAG", "the tag, column or key whose values are the environment steps of all workers"),
     "steps_factor": ("N", "the environment steps for each count in the log, such as 1, 1/4 or {24*workers}"),
     "pattern": ("REGEX", r"read printed lines, as with 'step (?P<steps>\d+) reward (?P<return>\S+)'"),
+    "seconds_tag": ("TAG", "the column of a progress file that has the seconds of training so far"),
+    "log_file": ("NAME", "read only this progress or event file, such as train.csv or 'train/*'"),
 }
 
 
@@ -106,7 +108,7 @@ def parse_arguments(arguments: list[str] | None) -> argparse.Namespace:
         parser.error("--command takes a whole command in quotes, and no --env, --study or options of prl train")
     options.reading = {key: getattr(options, key) for key in _READING if getattr(options, key)}
     if not options.command and (options.name or options.reading):
-        parser.error("--name, --return-tag, --steps-tag, --steps-factor and --pattern need --command")
+        parser.error(f"--name, {', '.join('--' + key.replace('_', '-') for key in _READING)} need --command")
     # Unless each of several commands has its own tag of returns, the last one holds for all.
     if options.return_tag and not 1 < len(options.return_tag) == len(options.command):
         options.return_tag = options.reading.pop("return_tag")[-1]

@@ -8,6 +8,7 @@ import shlex
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from fractions import Fraction
+from pathlib import PurePath
 from typing import Any
 
 from experiments.planning.configuration import PLACEHOLDER, fill
@@ -62,7 +63,11 @@ def check_reading(keys: Mapping[str, Any], knows_workers: bool) -> None:
     steps_factor(factor)
     if has_workers(factor) and not knows_workers:
         raise ValueError("--steps-factor has {workers}, but its command has not: give that command a number")
+    if keys.get("log_file") and not PurePath(keys["log_file"].removeprefix("{output}/") or ".").name:
+        raise ValueError("--log-file needs the name of a file, such as train.csv")
     if "pattern" in keys:
+        if keys.get("log_file") or keys.get("seconds_tag"):
+            raise ValueError("--pattern reads printed lines, so it takes no --log-file or --seconds-tag")
         try:
             groups = re.compile(keys["pattern"]).groupindex
         except (re.error, OverflowError) as error:

@@ -5,16 +5,17 @@ from __future__ import annotations
 import math
 import re
 
-from experiments.command.reports import Point, Reports, number_in, text_lines
+from experiments.command.reports import SB3_STEPS, Reports, number_in, text_lines
 
 _TABLE_ROW = re.compile(r"\| (?P<indent> *)(?P<key>[^|]+)\|(?P<value>[^|]*)\|\s*$")
+_THREE_DIGITS = re.compile(r"-?\d(\.\d\d?)?e\+\d\d")
 _REST_OF_NUMBER = re.compile(r"\.?\d*[1-9]|\d|(\.0*)?([eE][+-]?\d|[kM]\b)|,\d{3}\b")
 _WITHIN_NUMBER = re.compile(r"(?<=\d)|(?<=\d\.)|(?<=\d,)\d{3}\b|(?<=\d[eE][+-])|(?<=(?<![\w-])[-\N{MINUS SIGN}])")
 
 
 class PrintedTables:
     def __init__(self, steps_tag: str):
-        self.reports = Reports(source="printed tables", steps_tag=steps_tag or "time/total_timesteps")
+        self.reports = Reports(source="printed tables", steps_tag=steps_tag or SB3_STEPS, may_be_rounded=True)
         self._section = ""
         self._cells: dict[str, str] = {}
 
@@ -43,15 +44,19 @@ class PrintedTables:
 
 
 def _cuts_number(match: re.Match[str], name: str) -> bool:
-    """Whether a group has only a part of a number. A separator that the pattern spells out ends a number."""
+    r"""Whether a group has only a part of a number, as \d+ takes only the 4 of 4,096.
+
+    A separator that the pattern spells out, or that stands between two groups, ends a number.
+    """
     line = match.string
     start, end = match.span(name)
-    spelt = match.re.pattern.replace("\\", "")
+    pattern_text = match.re.pattern.replace("\\", "")
     starts, ends = zip(*map(match.span, match.groupdict()), strict=True)
-    is_opened = start == 0 or start - 1 in ends or f"{line[start - 1]}(?P<{name}>" in spelt
-    is_closed = end + 1 in starts or re.search(rf"<{name}>[^)]*\){re.escape(line[end : end + 1])}(?![*+])", spelt)
-    lacks_start = not is_opened and line[start].isdigit() and _WITHIN_NUMBER.match(line, start)
-    lacks_end = not is_closed and line[end - 1].isdigit() and _REST_OF_NUMBER.match(line, end)
+    has_separator_before = start == 0 or start - 1 in ends or f"{line[start - 1]}(?P<{name}>" in pattern_text
+    following = re.escape(line[end : end + 1])
+    has_separator_after = end + 1 in starts or re.search(rf"<{name}>[^)]*\){following}(?![*+])", pattern_text)
+    lacks_start = not has_separator_before and line[start].isdigit() and _WITHIN_NUMBER.match(line, start)
+    lacks_end = not has_separator_after and line[end - 1].isdigit() and _REST_OF_NUMBER.match(line, end)
     return bool(lacks_start or lacks_end)
 
 
@@ -64,6 +69,8 @@ def add_matches(reports: Reports, pattern: re.Pattern[str], lines: bytes, second
             reports.note_unread(line)
         for match in matches:
             cells = {name: text for name, text in match.groupdict().items() if text}
+            if any(_THREE_DIGITS.match(text) for name, text in cells.items() if name.endswith("return")):
+                reports.may_be_rounded = True
             cuts_number = any(_cuts_number(match, name) for name in cells)
             if cuts_number or math.isnan(number_in(cells.get("steps", 0))):
                 reports.note_unread(line)
@@ -71,4 +78,4 @@ def add_matches(reports: Reports, pattern: re.Pattern[str], lines: bytes, second
                 reports.add_row(number_in(cells["steps"]), seconds, cells)
             elif reports.series["steps"]:
                 for name, text in cells.items():
-                    reports.add(name, Point(reports.series["steps"][-1].steps, seconds, number_in(text)))
+                    reports.add_cell(name, reports.series["steps"][-1].steps, seconds, text)

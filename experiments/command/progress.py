@@ -15,6 +15,7 @@ has, and the fields below. What the program did not report is absent.
     traceback                               the last line of a traceback that it printed
     curve[].episode_return                  the mean since the previous point, if prl averages or thins the curve
     return_kind                             "training" or "evaluation"
+    return_digits                           the significant digits of its returns, if it printed them rounded
     reported_communication_share            its `communication_seconds` as a share of its training time
 
 Every check raises ValueError with the cause, which becomes the row's remark.
@@ -23,22 +24,24 @@ Every check raises ValueError with the cause, which becomes the row's remark.
 from __future__ import annotations
 
 import math
-import re
 import textwrap
 from collections.abc import Sequence
 from itertools import pairwise
 from statistics import fmean, median
 
-from experiments.command.reports import EPISODE_TAG, KNOWN, STATED, Point, Reports, printable
+from experiments.command.reports import EPISODE_TAG, KNOWN, MONITOR_TAG, STATED, Point, Reports, printable
 from prl.records import REPEATED_COUNTS, UNKNOWN_UNIT, Record, has_unit, return_key
 
 _AVERAGED_EPISODES = 100  # as in Stable-Baselines3 and Sample Factory
+_OF_SINGLE_EPISODES = (EPISODE_TAG, MONITOR_TAG)
+_PRINTED_DIGITS = 3  # of a number in Stable-Baselines3's tables
 _CURVE_POINTS = 1000
 _BURST_SECONDS = 0.02
 _BURST_FACTOR = 100
 _SHORTEST_SECONDS = 0.1
 _SHORTEST_SHARE = 0.05
 _SILENT_GAPS = 5
+_MOST_REPEATS = 3  # of one count, from a report's parts and a final evaluation
 _UNSTEADY_FACTOR = 1.5
 _LONGER = "raise --budget, or run_seconds in the study"
 _WARM_UP_GAPS = 3
@@ -108,6 +111,11 @@ def _by_arrival(points: Sequence[Point], warnings: list[str]) -> list[Point]:
 def _timed_points(reports: Reports, run_seconds: float, was_stopped: bool) -> list[Point]:
     _check_rising("steps", [point.steps for point in reports.series[reports.clock]])
     points = _advancing(reports.series[reports.clock])
+    if len(points) == 1 and len(reports.series[reports.clock]) > _MOST_REPEATS:
+        raise ValueError(
+            f"all its reports have the count {points[0].steps:,.0f}: if that is the length of an episode, report one "
+            "total and name it with --steps-tag, and otherwise log more often"
+        )
     if len(points) < 2:
         count = "only one report" if points else "no report"
         advice = (
@@ -158,12 +166,15 @@ def _returns(reports: Reports, tag: str) -> list[tuple[Point, float]]:
     points = reports.series[tag]
     _check_rising("steps", [point.steps for point in points])
     finite = [point for point in points if math.isfinite(point.value)]
+    text = reports.not_numbers.get(tag)
     if points and not math.isfinite(points[-1].value):
-        reports.warnings.append("its last return is not a finite number, so it may have diverged and has no returns")
+        cause = f"it reported '{text}', which is no number" if text else "it may have diverged"
+        reports.warnings.append(f"its last return is not a finite number, so it has no returns: {cause}")
         return []
     if len(finite) < len(points):
-        reports.warnings.append("returns that are not finite numbers were left out")
-    length = _AVERAGED_EPISODES if tag == EPISODE_TAG else 1
+        example = f", such as '{text}'" if text else ""
+        reports.warnings.append(f"returns that are not finite numbers were left out{example}")
+    length = _AVERAGED_EPISODES if tag in _OF_SINGLE_EPISODES else 1
     kept = []
     values = [point.value for point in finite]
     stride = 1 + len(finite) // _CURVE_POINTS
@@ -173,6 +184,11 @@ def _returns(reports: Reports, tag: str) -> list[tuple[Point, float]]:
         judged = values[-1] if ends_at_best else fmean(values[max(0, end - stride) : end])
         kept.append((finite[end - 1]._replace(value=judged), fmean(values[max(0, end - length) : end])))
     return kept
+
+
+def _has_three_digits(points: Sequence[Point]) -> bool:
+    values = [point.value for point in points if math.isfinite(point.value)]
+    return all(float(f"{value:.{_PRINTED_DIGITS}g}") == value for value in values)
 
 
 def _communication(points: Sequence[Point], seconds_at: dict[float, float]) -> Record:
@@ -195,7 +211,8 @@ def figures_of(reports: Reports, run_seconds: float, was_stopped: bool, return_t
     if not 0 < speed < math.inf:
         raise ValueError("no time passed between its reports: report the seconds since the training began")
     tag = reports.return_tag(return_tag)
-    warm_up = None if reports.are_printed else _start_of_warm_up(points, reports.series[tag])
+    are_events = not reports.are_printed and not reports.is_monitor
+    warm_up = _start_of_warm_up(points, reports.series[tag]) if are_events else None
     start_up = warm_up or max(0.0, points[0].seconds - points[0].steps / speed)
     seconds_at = {point.steps: point.seconds for point in points}
     figures: Record = {
@@ -219,8 +236,10 @@ def figures_of(reports: Reports, run_seconds: float, was_stopped: bool, return_t
     if return_tag and not reports.named(return_tag):
         reports.warnings.append(f"it reported nothing under the tag {return_tag}")
     if returns := _returns(reports, tag):
-        kind = kind or ("evaluation" if re.search("(?i:(?<![a-z])(eval|test|valid))|Eval|Test", tag) else "training")
+        kind = kind or reports.return_kind(tag)
         figures |= {"return_kind": kind, "return_tag": tag}
+        if reports.may_be_rounded and _has_three_digits(reports.series[tag]):
+            figures["return_digits"] = _PRINTED_DIGITS
         for point, value in returns:
             seconds = seconds_at.get(point.steps, point.seconds) - start_up
             if point.steps < points[0].steps and not warm_up:
@@ -228,7 +247,7 @@ def figures_of(reports: Reports, run_seconds: float, was_stopped: bool, return_t
             # A ratio of times to a target needs times above 0.
             if point.steps and seconds > 0:
                 figures["curve"].append({"steps": int(point.steps), "seconds": seconds, f"{kind}_return": value})
-                if tag == EPISODE_TAG or (kind == "training" and len(reports.series[tag]) >= _CURVE_POINTS):
+                if tag in _OF_SINGLE_EPISODES or (kind == "training" and len(reports.series[tag]) >= _CURVE_POINTS):
                     figures["curve"][-1]["episode_return"] = point.value
     return figures | {"warnings": reports.warnings}
 
@@ -242,7 +261,12 @@ def what_was_read(record: Record) -> str:
     """Lines for the terminal, with which a user can stop a study that misreads the program."""
     last_return = "none"
     if record["curve"]:
-        last_return = f"{record['curve'][-1][return_key(record)]:g} in {record['return_kind']} ({record['return_tag']})"
+        last = record["curve"][-1]
+        origin = f"in {record['return_kind']} ({record['return_tag']})"
+        last_return = f"{last[return_key(record)]:g} {origin}"
+        if record["return_tag"] in _OF_SINGLE_EPISODES and "episode_return" in last:
+            mean = f"the mean of up to {_AVERAGED_EPISODES} episodes is {last[return_key(record)]:g}"
+            last_return = f"{last['episode_return']:g} {origin}, and {mean}"
     lines = [
         f"steps from:  {record['steps_from']}",
         f"last count:  {record['counts']['environment_steps']:,}",

@@ -22,19 +22,24 @@ from prl.records import UNKNOWN_UNIT
 
 KNOWN = "known"  # the log's format defines the unit of its steps
 STATED = "stated"  # the user gave the unit
-# The tags of CleanRL, Stable-Baselines3, Sample Factory, prl, Spinning Up, rlpyt and PFRL, in the order of preference.
+# CleanRL and the monitor.csv of Stable-Baselines3 give each episode's return under these tags.
 EPISODE_TAG = "charts/episodic_return"
+MONITOR_TAG = "monitor/r"
+# The tags of CleanRL, Stable-Baselines3, Sample Factory, prl, Spinning Up, rlpyt, PFRL and RLlib, by preference.
 RETURN_TAGS = (
     *("return", EPISODE_TAG, "rollout/ep_rew_mean", "reward/reward", "return/training"),
     *("evaluation_return", "eval/mean_reward", "return/evaluation"),
-    *("AverageEpRet", "ReturnAverage", "Return/Average", "eval/mean"),
+    *("AverageEpRet", "ReturnAverage", "Return/Average", "eval/mean", MONITOR_TAG),
+    *("env_runners/episode_return_mean", "episode_reward_mean", "env_runner_results/episode_return_mean"),
 )
+SB3_STEPS = "time/total_timesteps"
 # Only the steps and times of these count. Unlike the ends of episodes, they enclose whole training iterations.
 _CLOCK_TAGS = ("charts/SPS", "time/fps", "perf/_fps", "time/steps_per_second")
 _MOST_POINTS = 100_000
 _MOST_TAGS = 12
 _COLOUR = re.compile(r"\x1b\[[\d;]*m")
 _THOUSANDS = re.compile(r"-?[1-9]\d{0,2}([,'\s]\d{3})+(\.\d*)?")
+_EVALUATION = re.compile("(?i:(?<![a-z])(eval|test|valid))|Eval|Test")
 _JSON = json.JSONDecoder(parse_int=float)
 _OBJECT_START = re.compile(r'\{\s*"')
 _QUOTED_CHARACTERS = 120
@@ -62,10 +67,18 @@ class Reports:
     unread_lines: int = 0
     first_unread: str = ""
     latest_keys: frozenset[str] = frozenset()  # of the JSON lines that make up the latest report
+    file: str = ""  # the file of the returns, as --log-file would name it
+    question: str = ""  # what the user must settle before this log can be used
+    may_be_rounded: bool = False  # whether its returns may have only three digits, as in 4.8e+03
+    not_numbers: dict[str, str] = field(default_factory=dict)  # by tag, the first value that was no number
 
     @property
     def counts(self) -> set[float]:
         return {point.steps for point in self.series[self.clock]}
+
+    @property
+    def is_monitor(self) -> bool:
+        return bool(self.series.get(MONITOR_TAG))
 
     def add(self, tag: str, point: Point) -> None:
         points = self.series[tag]
@@ -73,10 +86,16 @@ class Reports:
             del points[1::2]
         points.append(point)
 
+    def add_cell(self, tag: str, steps: float, seconds: float, value: Any) -> None:
+        number = number_in(value)
+        if math.isnan(number) and "nan" not in str(value).lower():
+            self.not_numbers.setdefault(tag, printable(str(value))[:_QUOTED_CHARACTERS])
+        self.add(tag, Point(steps, seconds, number))
+
     def add_row(self, steps: float, seconds: float, cells: Mapping[str, Any]) -> None:
         for key, value in {**cells, "steps": steps}.items():
             if key and value not in (None, "", "None"):
-                self.add(key, Point(steps, seconds, number_in(value)))
+                self.add_cell(key, steps, seconds, value)
                 if key in _CLOCK_TAGS:
                     self.clock = key
 
@@ -115,17 +134,33 @@ class Reports:
         """The tag of this name, or ''. Its section may be left out, as a printed table shows it on another line."""
         if self.series.get(name):
             return name
-        tags = [tag for tag, points in self.series.items() if points and tag.partition("/")[2] == name]
+        tags = [tag for tag, points in self.series.items() if points]
+        tags = [tag for tag in tags if tag.partition("/")[2] == name or tag.lower() == name.lower()]
         return tags[0] if name and len(tags) == 1 else ""
 
     def return_tag(self, chosen: str) -> str:
         """The chosen tag, or else a usual one, since the commands of a study need not all have the same."""
-        return self.named(chosen) or next((tag for tag in RETURN_TAGS if self.series.get(tag)), "")
+        tags = [tag for tag, points in self.series.items() if points]
+        usual = [name for name in RETURN_TAGS if name in tags]
+        usual += [tag for name in RETURN_TAGS for tag in tags if tag.lower() == name.lower()]
+        return self.named(chosen) or next(iter(usual), "")
+
+    def return_kind(self, tag: str) -> str:
+        return "evaluation" if _EVALUATION.search(tag) or is_evaluation_file(self.file) else "training"
 
     def offered(self, likely: str) -> str:
         """Some tags for a message, beginning with those that match the regular expression."""
         tags = [tag for tag, points in self.series.items() if points]
         return ", ".join(sorted(tags, key=lambda tag: not re.search(likely, tag.lower()))[:_MOST_TAGS])
+
+
+def is_evaluation_file(file: str) -> bool:
+    """A folder must be named like eval, since people also give a whole run a name like test."""
+    *folders, name = file.split("/")
+    if any(re.fullmatch("(?i)eval(uation)?s?", folder) for folder in folders):
+        return True
+    # The name of an event file has that of the host.
+    return bool(_EVALUATION.search(name)) and not re.search("(?i)train|tfevents", name)
 
 
 def text_lines(lines: bytes) -> list[str]:
@@ -137,10 +172,10 @@ def printable(line: str) -> str:
 
 
 def number_in(value: Any) -> float:
-    """A number may be text, such as 4096, 4,096 or 4k. Anything else gives NaN."""
+    """A number may be text, such as 4096, 4,096 or 4k, with a sentence's punctuation. Anything else gives NaN."""
     with suppress(TypeError, ValueError):
         return float(value)
-    text = str(value).strip(" ,;").replace("\N{MINUS SIGN}", "-")
+    text = str(value).lstrip(" ,;(").rstrip(" ,;.:!)").replace("\N{MINUS SIGN}", "-")
     if _THOUSANDS.fullmatch(text):
         text = re.sub(r"[,'\s]", "", text)
     with suppress(ValueError, ArithmeticError):
@@ -162,13 +197,15 @@ def joined(pieces: Sequence[Reports], files: str, tags: Sequence[str] = ()) -> R
     """One log from the reports of several files. Raises ValueError unless they follow each other under these tags."""
     whole = replace(max(pieces, key=lambda piece: piece.unread_lines), series=defaultdict(list))
     whole.unread_lines = sum(piece.unread_lines for piece in pieces)
+    whole.question = max(piece.question for piece in pieces)
     for tag in dict.fromkeys(tag for piece in pieces for tag in piece.series):
         parts = sorted(piece.series[tag] for piece in pieces if piece.series[tag])
         for before, after in pairwise(parts if tag in tags else ()):
             if after[0].seconds < before[-1].seconds or after[0].steps < before[-1].steps:
+                names = " and ".join([piece.file for piece in pieces if piece.series[tag]][:_MOST_TAGS])
                 raise ValueError(
-                    f"{len(parts)} new {files} have {tag}, and overlap in time or in steps: "
-                    "let one process log one rising count, below {output}"
+                    f"{len(parts)} new {files} have {tag}, and overlap in time or in steps ({names}): "
+                    "give --log-file one of them, or let one process log one rising count, below {output}"
                 )
         whole.series[tag] = [point for part in parts for point in part]
     return whole
@@ -240,6 +277,7 @@ def read_events(
     return_tag: str,
     processes: Collection[int] = (),
     steps_tag: str = "",
+    log_file: str = "",
 ) -> Reports | None:
     """The scalars in the files begun after the launch, by `processes` if given, or else None. Raises ValueError."""
     pieces = []
@@ -247,9 +285,11 @@ def read_events(
     # Some file systems round a file's time down to a second or two.
     for path in changed_files(root, started_at - 2, "tfevents"):
         writer = _WRITER.search(path.name)
-        if processes and writer and int(writer[1]) not in processes:
+        is_foreign = processes and writer and int(writer[1]) not in processes
+        if is_foreign or not path.match(log_file or "*"):
             continue
-        pieces.append(Reports(are_printed=False, warnings=warnings, unit=UNKNOWN_UNIT))
+        file = str(path.relative_to(root))
+        pieces.append(Reports(are_printed=False, warnings=warnings, unit=UNKNOWN_UNIT, file=file))
         for event in _events(path, warnings):
             # TensorFlow gives a file's first event a time in whole seconds.
             if event.wall_time < (math.floor(started_at) if event.file_version else started_at):
@@ -274,6 +314,7 @@ def read_events(
     if not clock:
         raise ValueError(warnings[-1])
     reports = replace(joined(pieces, "event files", [clock, returns]), clock=clock, source=clock)
+    reports.file = next((piece.file for piece in pieces if piece.series[returns]), "")
     for tag in (returns, counter) if counter else ():
         reports.series[tag] = list(_recounted(found.series[tag], found.series[counter]))
     return reports

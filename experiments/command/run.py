@@ -45,6 +45,8 @@ def _parse_arguments() -> argparse.Namespace:
     parser.add_argument("--return-tag", default="")
     parser.add_argument("--returns", default="")
     parser.add_argument("--steps-tag", default="")
+    parser.add_argument("--seconds-tag", default="")
+    parser.add_argument("--log-file", type=lambda name: name.removeprefix("{output}/"), default="")
     parser.add_argument("--steps-factor", type=steps_factor)
     parser.add_argument("--pattern", type=re.compile)
     return parser.parse_args()
@@ -81,13 +83,13 @@ def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[L
     def on_lines(lines: bytes, seconds: float) -> None:
         if options.pattern:
             add_matches(printed, options.pattern, lines, seconds)
-        else:
+        elif not options.log_file:
             printed.add_lines(options.return_tag, lines, seconds)
             tables.add_lines(lines, seconds)
 
     launch = Launch(on_lines)
-    own_files = ProgressFiles(output, launch.started_at)
-    other_files = ProgressFiles(Path.cwd(), launch.started_at)
+    own_files = ProgressFiles(output, launch.started_at, options.log_file)
+    other_files = ProgressFiles(Path.cwd(), launch.started_at, options.log_file)
     watchers = [own_files.search, own_files.measure, other_files.search, other_files.measure]
     launch.run(words, options.run_seconds, watchers)
     for stream, tail in launch.tails.items():
@@ -95,17 +97,22 @@ def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[L
     if launch.status:
         ending = f"status {launch.status}" if launch.status > 0 else f"signal {-launch.status}"
         raise ValueError(f"it ended with {ending}: {_last_words(launch)}")
-    events = partial(read_events, steps_tag=options.steps_tag)
+    events = partial(read_events, steps_tag=options.steps_tag, log_file=options.log_file)
     window = (launch.started_at, launch.seconds, options.return_tag)
+    file_options = (options.steps_tag, launch.seconds, launch.status is None, options.seconds_tag)
     readers: list[Reader] = [
         lambda: [events(output, *window) or events(Path.cwd(), *window, launch.processes)],
-        lambda: own_files.read(options.steps_tag, launch.seconds, launch.status is None),
+        lambda: own_files.read(*file_options),
         lambda: [tables.reports],
-        lambda: other_files.read(options.steps_tag, launch.seconds, launch.status is None),
+        lambda: other_files.read(*file_options),
     ]
     reports = best_source(printed, [] if options.pattern else readers, options.return_tag)
     if options.steps_tag and not reports.counts:
         reports.warnings.append(f"no count was found under the name {options.steps_tag}")
+    if options.log_file and not reports.counts:
+        reports.warnings.append(f"it wrote no log that matches --log-file {options.log_file}")
+    if options.seconds_tag and not (reports.file and reports.are_printed):
+        reports.warnings.append(f"--seconds-tag names a column of a progress file, but prl read {reports.source}")
     settle_unit(reports, bool(options.steps_tag or options.pattern), options.steps_factor, options.workers)
     return launch, reports
 

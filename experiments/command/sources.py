@@ -5,12 +5,35 @@ from __future__ import annotations
 import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Sequence
+from itertools import chain
 from statistics import fmean, median_high
 
-from experiments.command.reports import KNOWN, STATED, Point, Reports
+from experiments.command.reports import KNOWN, SB3_STEPS, STATED, Point, Reports
 from prl.records import REPEATED_COUNTS, UNKNOWN_UNIT
 
 Reader = Callable[[], Iterable[Reports | None]]
+
+
+def _preference(log: Reports, return_tag: str) -> tuple[bool, bool, bool]:
+    """Monitor files come after other logs with returns, since their steps miss the unfinished episodes."""
+    return bool(log.named(return_tag)), bool(log.return_tag(return_tag)), not log.is_monitor
+
+
+def _content(log: Reports, return_tag: str) -> tuple[str, list[tuple[float, str]]]:
+    """What two copies of one log have in common. The values are text, in which NaN equals itself."""
+    tag = log.return_tag(return_tag)
+    values = [(point.steps, str(point.value)) for point in log.series[tag or log.clock]]
+    return log.return_kind(tag), values
+
+
+def _check_one_reading(best: Reports, siblings: Sequence[Reports], return_tag: str) -> None:
+    """Raises ValueError if another file that the same reader found fits as well, or another column."""
+    rivals = [log for log in siblings if log.file and _preference(log, return_tag) == _preference(best, return_tag)]
+    if any(_content(log, return_tag) != _content(best, return_tag) for log in rivals):
+        names = " and ".join(log.file for log in rivals)
+        raise ValueError(f"the files {names} may each be its log: give --log-file one of them")
+    if best.question:
+        raise ValueError(f"in {best.file}, {best.question}")
 
 
 def best_source(printed: Reports, readers: Sequence[Reader], return_tag: str) -> Reports:
@@ -18,18 +41,23 @@ def best_source(printed: Reports, readers: Sequence[Reader], return_tag: str) ->
     if len(printed.counts) > 1:
         return printed
     found = [printed]
+    usable_by_reader = []
     errors = []
     for read in readers:
         try:
-            found += filter(None, read())
+            logs = list(filter(None, read()))
         except ValueError as error:
             errors.append(error)
-    usable = [log for log in found if len(log.counts) > 1]
+        else:
+            found += logs
+            usable_by_reader.append([log for log in logs if len(log.counts) > 1])
+    usable = list(chain(*usable_by_reader))
     if errors and not usable:
         raise errors[0]
     if not usable:
         return max(found, key=lambda log: (len(log.counts), log.unread_lines))
-    best = max(usable, key=lambda log: (bool(log.named(return_tag)), bool(log.return_tag(return_tag))))
+    best = max(usable, key=lambda log: _preference(log, return_tag))
+    _check_one_reading(best, next(logs for logs in usable_by_reader if best in logs), return_tag)
     # Another log of the same run proves the unit if it has the same counts.
     totals = [log for log in usable if log.unit == KNOWN and not _arrives_for_each_worker(log, None)]
     if any(len(best.counts ^ log.counts) <= 1 for log in totals):
@@ -41,8 +69,12 @@ def best_source(printed: Reports, readers: Sequence[Reader], return_tag: str) ->
 
 def _arrives_for_each_worker(reports: Reports, workers: int | None) -> bool:
     counts = [point.steps for point in reports.series[reports.clock]]
-    if not counts or workers == 1 or not reports.are_printed:
+    if len(set(counts)) < 2 or workers == 1 or not reports.are_printed:
         return False
+    if reports.steps_tag in (SB3_STEPS, "total_timesteps"):
+        # One process may print several tables with one count. Only copies of the program repeat every key.
+        repeats = [Counter(point.steps for point in points).values() for points in reports.series.values() if points]
+        return workers is not None and min(map(median_high, repeats)) >= workers
     # One process may report its training and its evaluation apart, at the same count.
     evaluations = Counter(point.steps for point in reports.series["evaluation_return"])
     arrivals = (Counter(counts) - evaluations) | evaluations

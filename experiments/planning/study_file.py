@@ -53,6 +53,7 @@ COMMAND_KEYS = {
     "command": _NAMES,
     "run_seconds": _Kind("a number of seconds above 0", lambda value: _NUMBER.accepts(value) and value > 0),
     **dict.fromkeys(("directory", "return_tag", "returns", "steps_tag", "pattern"), _TEXT),
+    **dict.fromkeys(("seconds_tag", "log_file"), _TEXT),
     "steps_factor": _either(_NUMBER, _TEXT),
 }
 # Keys of a group that one of its cells may override. All other keys of a cell are options.

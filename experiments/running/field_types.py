@@ -88,7 +88,8 @@ _TRAINING = _fields(
     warnings=[_TEXT],
 )
 _COMMAND = _fields(
-    "cpu_seconds peak_bytes reported_communication_share steps_factor reported_share late_steps_per_second",
+    "cpu_seconds peak_bytes reported_communication_share steps_factor reported_share late_steps_per_second "
+    "return_digits",
     "steps_from steps_unit return_kind return_tag traceback",
     "stopped",
 )

@@ -1,4 +1,4 @@
-"""When a run reaches a target, in a group with commands.
+"""Decides when a run has reached the target return, in studies that include a user's `--command`.
 
 Programs log at different rates, so a number of returns in a row would ask more of one than of another. All rows of the
 group get one window instead. It looks ahead, so its width does not delay a run whose returns only rise.
@@ -10,6 +10,7 @@ import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from dataclasses import dataclass
+from decimal import Context
 from itertools import accumulate, pairwise
 from statistics import fmean, median
 
@@ -18,11 +19,29 @@ from prl.records import COMMAND, Record, has_unit, return_key
 WINDOWED = ("steps_to_target", "restricted_steps_to_target", "seconds_to_target", "holds_target")
 _GAPS = 4  # between the five evaluations that hold a target in prl's own studies
 _SHARE_OF_RUN = 0.1
-_MEANS_OF_100_EPISODES = ("rollout/ep_rew_mean", "reward/reward", "Train/mean_reward", "Training/mean_reward")
+_MEANS_OF_100_EPISODES = (
+    *("rollout/ep_rew_mean", "reward/reward", "Train/mean_reward", "Training/mean_reward"),
+    *("env_runners/episode_return_mean", "episode_reward_mean", "env_runner_results/episode_return_mean"),
+)
 
 
 def _points(record: Record) -> list[Record]:
     return [point for point in record.get("curve", ()) if point.get(return_key(record)) is not None]
+
+
+def _least_return(shown: float, digits: int | None) -> float:
+    """The lowest return that is printed as `shown`. With three digits, 4.8e+03 may stand for 4,795."""
+    if not digits:
+        return shown
+    context = Context(prec=digits)
+    rounded = context.create_decimal_from_float(shown)
+    return shown - float(rounded - context.next_minus(rounded)) / 2
+
+
+def is_hidden_by_rounding(record: Record, target: float) -> bool:
+    """Whether the program printed a return that may have been on either side of the target."""
+    returns = [point[return_key(record)] for point in _points(record)]
+    return any(_least_return(shown, record.get("return_digits")) < target <= shown for shown in returns)
 
 
 @dataclass(frozen=True)
@@ -44,7 +63,7 @@ class Window:
         if "episode_return" in points[0] and not self.averages_episodes:
             key = "episode_return"
         places = [point[self.axis] for point in points]
-        margins = [point[key] - target for point in points]
+        margins = [_least_return(point[key], record.get("return_digits")) - target for point in points]
         ends_far_below = fmean(margins[bisect_left(places, places[-1] - self.width) :]) < min(0, *margins) / 2
         streak = 0
         longest_streak = 0

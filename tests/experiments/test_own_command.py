@@ -174,6 +174,22 @@ def test_each_command_is_read_with_its_own_options_and_its_first_run_is_shown(ca
     assert all(word in shown for word in ("log.csv", "144", "score", "port in use"))
 
 
+def test_a_log_with_two_readings_fails_until_options_settle_it(call, capsys, monkeypatch):
+    monkeypatch.setattr("experiments.command.request.REPLICATES", 1)
+    Path("logs.sh").write_text(r"""
+        printf 'steps,return,sample_s,total_s\n1,5,0.0001,0.0001\n2,7,0.0002,0.0003\n' > $1/train.csv
+        printf 'steps,return\n1,0\n2,0\n' > $1/eval.csv
+    """)
+    assert call("--command=sh logs.sh {output}") == 1
+    shown = capsys.readouterr()
+    assert all(word in shown.out + shown.err for word in ("train.csv", "eval.csv", "--log-file"))
+    options = ["--log-file={output}/train.csv", "--seconds-tag=total_s"]
+    assert call("--command=sh logs.sh {output}", *options, "--output", "settled") == 0
+    (path,) = Path("settled/records").glob("study.*.json")
+    record = json.loads(path.read_text())
+    assert record["steps_per_second"] == pytest.approx(5000) and record["curve"][-1]["training_return"] == 7
+
+
 def test_ctrl_c_leaves_no_process_behind(call):
     Path("run.sh").write_text(STUBBORN)
     os.mkfifo("started")
@@ -199,6 +215,8 @@ def test_ctrl_c_leaves_no_process_behind(call):
         (["a", "--steps-factor", "0"], "--steps-factor"),
         (["a", "--steps-factor", "{workers}"], "--steps-factor"),
         (["a", "--steps-tag", "b", "--steps-tag", "c"], "--steps-tag"),
+        (["a", "--log-file", "."], "--log-file"),
+        (["a", "--log-file", "b", "--pattern", "(?P<steps>.)"], "--log-file"),
         (["a", "--pattern", "("], "--pattern"),
         (["a", "--pattern", "(?P<step>.)"], "steps"),
     ],

@@ -8,6 +8,7 @@ from typing import Any
 
 from experiments.command.progress import UNIT_ADVICE
 from experiments.criteria import run_traits
+from plots.estimates.target_window import is_hidden_by_rounding
 from plots.pages.standard.groups import Cell, Group
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table
@@ -50,6 +51,9 @@ _WARNINGS = {
     "start-up, or it did not happen while they were logged.",
     "changing speed": "The **speed changed during some runs**, as it does after a warm-up, so let them run for longer. "
     "The table of remarks has the later speed.",
+    "rounded returns": "Some programs **print their returns with three digits**. A return that is rounded to the "
+    "target may have been below it, so it does not count. Let them write events or a CSV file below `{{output}}`, or "
+    "lower the target by half of the last digit.",
     "traceback": "Some commands **printed a traceback**, so a worker may have died. The table of remarks quotes it.",
 }
 # A stopwatch times each training as a whole, so these remarks do not bear on it.
@@ -132,6 +136,8 @@ def _remarks(group: Group, cell: Cell) -> list[str]:
         applies[f"changing speed: {whole(cell.late_speed or 0)} steps/s in the second half"] = cell.late_speed
         applies[f"traceback: {cell.traceback}"] = cell.traceback
         applies["stopped at its time limit"] = any(run.get("stopped") for run in cell.runs.values())
+        if cell.target is not None:
+            applies["rounded returns"] = any(is_hidden_by_rounding(run, cell.target) for run in cell.runs.values())
         applies["no seed"] = has_return and is_unseeded(cell.record)
     ignored = _OF_STEADY_SPEED if group.has_stopwatch else ()
     return [remark for remark, is_true in applies.items() if is_true and not remark.startswith(ignored)]

@@ -1,0 +1,182 @@
+"""A log with two readings is refused with both names, and an option settles it. The true speed is 1,000 steps/s."""
+
+import os
+import re
+
+import pytest
+from test_command_logs import ITERATIONS, TABLE, assert_right, figures, returns
+from test_command_reports import LAUNCH, write_events
+
+from experiments.command.printed import PrintedTables, add_matches
+from experiments.command.progress_files import ProgressFiles
+from experiments.command.reports import Reports, read_events
+from experiments.command.sources import best_source
+from prl.records import has_unit
+
+PLAIN = "step,return\n", lambda index: f"{index}000,{index}.5\n"
+LOWER = "step,return\n", lambda index: f"{index}000,{-index}\n"
+
+
+def read(folder, logs, log_file="", steps_tag="", seconds_tag="", flushes=True):
+    """Each of the `logs` is a header and a function that gives the text written in an iteration."""
+    files = ProgressFiles(folder, LAUNCH, log_file)
+    for last in ITERATIONS if flushes else [10]:
+        for name, (header, row) in logs.items():
+            path = folder / name
+            path.parent.mkdir(exist_ok=True)
+            path.write_text(header + "".join(map(row, ITERATIONS[:last])))
+            os.utime(path, (0, LAUNCH + 3 + last))
+        files.search()
+        files.measure()
+    return figures(best_source(Reports(), [lambda: files.read(steps_tag, 13, False, seconds_tag)], ""))
+
+
+def assert_asks(error, *words):
+    assert all(word in str(error.value) for word in words), error.value
+
+
+@pytest.mark.parametrize("phase", ["collect/time", "train/seconds", "time"])
+@pytest.mark.parametrize("share", [0.6, 0.95])
+def test_two_clocks_are_both_named(tmp_path, phase, share):
+    log = {"a.csv": (f"steps,return,{phase},total_time\n", lambda n: f"{n}000,{n}.5,{share * n},{n}.25\n")}
+    with pytest.raises(ValueError) as error:
+        read(tmp_path, log)
+    assert_asks(error, phase, "total_time", "--seconds-tag")
+    found = read(tmp_path, log, seconds_tag="total_time")
+    assert_right(found)
+    assert "total_time" in found["steps_from"]
+    with pytest.raises(ValueError, match="total_time"):
+        read(tmp_path, log, seconds_tag="misspelt")
+
+
+def test_two_columns_of_one_clock_need_no_option(tmp_path):
+    log = {"a.csv": ("steps,return,wall_time,seconds\n", lambda n: f"{n}000,{n}.5,{1e9 + n + 0.5},{n}.25\n")}
+    assert_right(read(tmp_path, log, flushes=False))
+
+
+@pytest.mark.parametrize("share", [0.4, 0.6, 0.8])
+def test_the_timer_of_a_phase_is_no_clock_even_if_it_is_the_only_one(tmp_path, share):
+    log = {"a.csv": ("steps,return,collect/time\n", lambda n: f"{n}000,{n}.5,{share * n}\n")}
+    assert_right(read(tmp_path, log))
+    assert read(tmp_path, log, seconds_tag="collect/time")["steps_per_second"] == pytest.approx(1000 / share)
+
+
+@pytest.mark.parametrize("flushes", [True, False])
+@pytest.mark.parametrize("length", [lambda _: 200, lambda n: 250 - n % 2 * 100])
+def test_the_length_of_an_episode_is_not_taken_for_the_steps(tmp_path, length, flushes):
+    log = {"a.csv": ("steps,total_steps,return,seconds\n", lambda n: f"{length(n)},{n}000,{n}.5,{n}.25\n")}
+    assert_right(read(tmp_path, log, flushes=flushes))
+    with pytest.raises(ValueError, match="one total"):
+        read(tmp_path, log, steps_tag="steps", flushes=flushes)
+
+
+def test_two_rising_counts_are_both_named_unless_they_are_equal(tmp_path):
+    log = {"a.csv": ("step,frames,return\n", lambda n: f"{n},{n}000,{n}.5\n")}
+    with pytest.raises(ValueError) as error:
+        read(tmp_path, log)
+    assert_asks(error, "step ", "frames", "--steps-tag")
+    assert_right(read(tmp_path, log, steps_tag="frames"))
+    assert_right(read(tmp_path, {"a.csv": ("step,frames,return\n", lambda n: f"{n}000,{n}000,{n}.5\n")}))
+
+
+@pytest.mark.parametrize(
+    ("training", "evaluation"),
+    [("train.csv", "eval.csv"), ("log.csv", "test_log.csv"), ("train/progress.csv", "eval/progress.csv")],
+)
+@pytest.mark.parametrize("evaluated", [PLAIN, LOWER])
+def test_two_files_are_both_named_and_keep_their_kind_of_returns(tmp_path, training, evaluation, evaluated):
+    logs = {training: PLAIN, evaluation: evaluated}
+    with pytest.raises(ValueError) as error:
+        read(tmp_path, logs)
+    assert_asks(error, training, evaluation, "--log-file")
+    found = read(tmp_path, logs, log_file=training)
+    assert_right(found)
+    assert found["return_kind"] == "training"
+    assert read(tmp_path, logs, log_file=evaluation)["return_kind"] == "evaluation"
+
+
+def test_a_copy_of_the_log_and_a_file_without_returns_need_no_option(tmp_path):
+    losses = "step,frames,loss\n", lambda n: f"{n},{n}00,0\n"
+    assert_right(read(tmp_path, {"a.csv": losses, "b.csv": PLAIN, "c.csv": PLAIN}))
+
+
+def test_an_open_question_is_not_avoided_by_reading_another_file(tmp_path):
+    unclear = "step,frames,return\n", lambda n: f"{n},{n}000,{n}.5\n"
+    with pytest.raises(ValueError, match="frames"):
+        read(tmp_path, {"a.csv": ("step,loss\n", lambda n: f"{n},0\n"), "b.csv": unclear})
+
+
+def test_event_files_of_training_and_evaluation_are_both_named(tmp_path):
+    for folder in ("train", "eval"):
+        (tmp_path / folder).mkdir()
+        write_events(tmp_path / folder / "a.tfevents", returns(1000))
+    with pytest.raises(ValueError) as error:
+        read_events(tmp_path, LAUNCH, 13, "")
+    assert_asks(error, "train/", "eval/", "--log-file")
+    for folder, kind in [("train", "training"), ("eval", "evaluation")]:
+        assert figures(read_events(tmp_path, LAUNCH, 13, "", log_file=f"{folder}/*"))["return_kind"] == kind
+
+
+@pytest.mark.parametrize(
+    ("second_table", "workers", "is_known"),
+    [
+        (TABLE, None, True),
+        (TABLE.replace("ep_rew_mean", "success    "), 2, True),
+        (TABLE, 2, False),
+    ],
+)
+def test_only_copies_of_the_program_make_total_timesteps_unknown(second_table, workers, is_known):
+    tables = PrintedTables("")
+    for index in ITERATIONS:
+        tables.add_lines(f"{TABLE}\n{second_table}".format(index).encode(), 3 + index)
+    assert has_unit(figures(tables.reports, workers=workers)) == is_known
+
+
+@pytest.mark.parametrize(
+    "columns",
+    ["episode_reward_mean,timesteps_total", "env_runners/episode_return_mean,num_env_steps_sampled_lifetime"],
+)
+@pytest.mark.parametrize("array", ["[0.1 0.2\n 0.3]", '1,2\n\nsteps,""b\n3,4,5,6', "1 " * 70_000], ids=len)
+def test_the_file_of_rllib_is_read_with_its_arrays_even_if_it_is_copied_at_the_end(tmp_path, columns, array):
+    header = f"evaluation/episode_reward_mean,{columns},td_error,time_this_iter_s,time_total_s\n"
+    found = read(
+        tmp_path, {"progress.csv": (header, lambda n: f'0,{n}.5,{n}000.0,"{array}",1.0,{n}.25\n')}, flushes=False
+    )
+    assert_right(found)
+    assert has_unit(found) and found["return_kind"] == "training" and not found["warnings"]
+
+
+def test_a_stray_quote_joins_no_rows(tmp_path):
+    assert_right(read(tmp_path, {"a.csv": ("steps,return,note\n", lambda n: f'{n}000,{n}.5,a 5" pole\n')}))
+
+
+@pytest.mark.parametrize("closing", ["\nThe training is over.\nThe model is saved.\n", "10000,10.25,\n"])
+def test_closing_lines_take_none_of_the_time(tmp_path, closing):
+    log = "steps,seconds,return\n", lambda n: f"{n}000,{n}.25,{n}.5\n" + (closing if n == 10 else "")
+    found = read(tmp_path, {"a.csv": log})
+    assert_right(found)
+    assert not found["warnings"]
+
+
+@pytest.mark.parametrize("header", ["STEPS,RETURN\n", "Step,Return\n"])
+def test_the_case_of_a_column_does_not_matter(tmp_path, header):
+    assert_right(read(tmp_path, {"a.csv": (header, PLAIN[1])}))
+
+
+def matched(form):
+    reports = Reports()
+    pattern = re.compile(r"Step: (?P<steps>\S+).*Reward: (?P<return>\S+)")
+    for index in ITERATIONS:
+        add_matches(reports, pattern, f"Step: {index},000. Reward: {form.format(index)} Done".encode(), 3 + index)
+    return figures(reports)
+
+
+@pytest.mark.parametrize("form", ["{}.5.", "{}.5).", "({}.5)", "{}.5!"])
+def test_punctuation_may_follow_a_number(form):
+    assert_right(matched(form))
+
+
+def test_a_return_that_is_no_number_is_quoted_and_not_called_divergence():
+    (warning,) = matched("{}/100")["warnings"]
+    assert "/100" in warning and "diverged" not in warning
+    assert "diverged" in matched("nan.")["warnings"][0]

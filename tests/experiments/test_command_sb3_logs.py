@@ -1,0 +1,133 @@
+"""Logs that the real Stable-Baselines3 writes. Its clock is scripted: a start-up of 3 s, and then 1,000 steps/s."""
+
+import io
+import os
+from types import SimpleNamespace
+
+import gymnasium
+import pytest
+from test_command_logs import figures
+from test_command_reports import LAUNCH
+
+from experiments.command.printed import PrintedTables
+from experiments.command.progress_files import ProgressFiles
+from experiments.command.reports import Reports
+from experiments.command.sources import best_source
+from plots.estimates.target_window import is_hidden_by_rounding, window_of
+from prl.records import has_unit
+
+pytest.importorskip("stable_baselines3")
+
+from stable_baselines3.common import logger, monitor
+from stable_baselines3.common.vec_env import DummyVecEnv, VecMonitor, vec_monitor
+
+EPISODE_STEPS = 50
+
+
+@pytest.fixture
+def clock(monkeypatch):
+    clock = SimpleNamespace(now=LAUNCH + 1)
+    for module in (monitor, vec_monitor):
+        monkeypatch.setattr(module, "time", SimpleNamespace(time=lambda: clock.now))
+    return clock
+
+
+def car():
+    """It never reaches its goal, so each episode has the return -50."""
+    return gymnasium.make("MountainCar-v0", max_episode_steps=EPISODE_STEPS)
+
+
+def monitored(paths, clock, **options):
+    def make(path):
+        clock.now += 0.1
+        return monitor.Monitor(car(), str(path), **options)
+
+    return DummyVecEnv([lambda path=path: make(path) for path in paths])
+
+
+def train(envs, clock, folder, steps=2000, start=3):
+    envs.reset()
+    for step in range(1, steps // envs.num_envs + 1):
+        clock.now = LAUNCH + start + step * envs.num_envs / 1000
+        envs.step([1] * envs.num_envs)
+    envs.close()
+    for path in folder.rglob("*.csv"):
+        os.utime(path, (0, clock.now))
+
+
+def read(folder, log_file="", steps_tag="", others=()):
+    files = ProgressFiles(folder, LAUNCH, log_file)
+    return figures(best_source(Reports(), [lambda: files.read(steps_tag, 13, False), lambda: others], ""))
+
+
+def assert_right(found):
+    assert found["counts"]["environment_steps"] == 2000
+    assert found["steps_per_second"] == pytest.approx(1000)
+    assert found["seconds"]["start_up"] == pytest.approx(3)
+    assert [point["episode_return"] for point in found["curve"]] == [-EPISODE_STEPS] * (2000 // EPISODE_STEPS)
+    assert has_unit(found) and found["return_kind"] == "training" and not found["warnings"]
+
+
+@pytest.mark.parametrize("name", ["{}", "env_{}/monitor.csv"])
+@pytest.mark.parametrize("count", [1, 4])
+def test_the_steps_are_the_sum_of_the_lengths_in_all_monitor_files(tmp_path, clock, name, count):
+    train(monitored([tmp_path / name.format(rank) for rank in range(count)], clock), clock, tmp_path)
+    assert_right(read(tmp_path))
+    assert_right(read(tmp_path, steps_tag="l"))
+
+
+def test_one_file_may_hold_the_episodes_of_all_environments(tmp_path, clock):
+    train(VecMonitor(DummyVecEnv([car] * 4), str(tmp_path)), clock, tmp_path)
+    assert_right(read(tmp_path))
+
+
+def test_the_episodes_of_an_earlier_run_are_not_counted(tmp_path, clock):
+    clock.now = LAUNCH - 100
+    train(monitored([tmp_path], clock), clock, tmp_path, start=-90)
+    clock.now = LAUNCH + 1
+    train(monitored([tmp_path], clock, override_existing=False), clock, tmp_path)
+    assert_right(read(tmp_path))
+
+
+def test_the_monitor_of_an_evaluation_is_not_added_to_the_training(tmp_path, clock):
+    train(monitored([tmp_path / "eval"], clock), clock, tmp_path, steps=200)
+    clock.now = LAUNCH + 1
+    train(monitored([tmp_path / "0", tmp_path / "1"], clock), clock, tmp_path)
+    with pytest.raises(ValueError, match="--log-file") as error:
+        read(tmp_path)
+    assert "[0-9]*.monitor.csv" in str(error.value) and "eval.monitor.csv" in str(error.value)
+    assert_right(read(tmp_path, log_file="[0-9]*.monitor.csv"))
+
+
+def printed(last_return):
+    tables = PrintedTables("")
+    for index in range(1, 11):
+        text = io.StringIO()
+        values = {"rollout/ep_rew_mean": last_return if index > 3 else -1e5, "time/total_timesteps": 1000 * index}
+        logger.HumanOutputFormat(text).write(values, dict.fromkeys(values, ()))
+        tables.add_lines(text.getvalue().encode(), 3 + index)
+    return tables.reports
+
+
+def test_printed_tables_are_still_preferred_to_monitor_files(tmp_path, clock):
+    train(monitored([tmp_path], clock), clock, tmp_path)
+    assert read(tmp_path, others=[printed(1.0)])["return_tag"] == "rollout/ep_rew_mean"
+
+
+@pytest.mark.parametrize(
+    ("true_return", "target", "holds"),
+    [
+        (4796.0, 4800, False),
+        (4806.0, 4800, True),
+        (474.6, 475, False),
+        (500.0, 475, True),
+        (-110.4, -110, False),
+        (-1004.0, -1002, False),
+        (1000.0, 999.5, True),
+        (0.0, 0, True),
+    ],
+)
+def test_a_return_that_is_rounded_up_to_the_target_does_not_hold_it(true_return, target, holds):
+    run = figures(printed(true_return)) | {"kind": "command"}
+    assert window_of([run]).measure("holds_target", target, run) == holds
+    assert is_hidden_by_rounding(run, target) != holds
