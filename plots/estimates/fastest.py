@@ -9,10 +9,11 @@ from functools import partial
 from experiments.planning.comparison import Declaration
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
-from plots.estimates.quantities import quantity_of
+from plots.estimates.quantities import kind_of, quantity_of
 from plots.records import RecordSet
-from prl.measuring.estimates import FEWEST
+from prl.measuring.estimates import DEVIATION_OF_SEEDS, FEWEST, PairedEstimate
 from prl.measuring.ranking import Settings, rank
+from prl.statistics import Estimate
 
 
 @dataclass(frozen=True)
@@ -54,6 +55,14 @@ def _gain(row: Measured) -> float:
     return -math.inf if math.isnan(row.value) else row.value
 
 
+def _lead(estimates: Estimates, declaration: Declaration, first: str, second: str, rivals: int) -> Estimate | None:
+    """The first's gain over the second. A time to a target includes the luck of seeds, and so scatters more."""
+    lead = estimates.head_to_head(declaration, first, second, rivals)
+    if isinstance(lead, PairedEstimate) and kind_of(declaration.quantity).from_returns:
+        return replace(lead, deviation=DEVIATION_OF_SEEDS)
+    return lead
+
+
 def _fastest_baseline(rows: list[Measured]) -> str:
     """The baseline over which the best subject gains least."""
     best: dict[str, float] = {}
@@ -75,7 +84,7 @@ def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
     baseline = _fastest_baseline(rows)
     by_subject = {row.subject: row for row in rows if row.baseline == baseline}
     modes = {cell: settings_of(estimates.records, cell) for cell in by_subject}
-    standings = rank(modes, baseline, partial(estimates.head_to_head, declaration))
+    standings = rank(modes, baseline, partial(_lead, estimates, declaration))
     leaders = (standings.winner, *standings.tied)
     unbeaten = [cell for cell in by_subject if cell in leaders]
     best = max((by_subject[cell] for cell in unbeaten or by_subject), key=_gain)

@@ -8,7 +8,7 @@ from operator import truediv
 
 from plots.records import Record
 from plots.records.method import Method
-from prl.measuring.estimates import ERROR, FEWEST, geometric_mean
+from prl.measuring.estimates import ERROR, FEWEST, geometric_mean, with_pairs
 from prl.statistics import Estimate
 
 Runs = Mapping[int, Record]
@@ -75,5 +75,6 @@ def ratio_in_pairs(
     took_turns = all(isinstance(run, Mapping) and "turns" in run for pair in pairs_of(above, below) for run in pair)
     if took_turns and all(0 < value < math.inf for value in (*numerators, *denominators)):
         # The turns of one launch are not independent, so each launch counts as one value.
-        return geometric_mean(list(map(truediv, numerators, denominators)), among)
+        ratios = list(map(truediv, numerators, denominators))
+        return with_pairs(geometric_mean(ratios, among), ratios, among)
     return method.ratio(numerators, denominators, among, error)

@@ -127,9 +127,9 @@ def test_a_mode_that_surely_pays_is_named_beside_one_with_a_lucky_launch() -> No
     assert said[1] == "as fast, as far as these launches show: lucky"
 
 
-def test_two_lucky_launches_do_not_make_a_mode_the_fastest() -> None:
+def test_two_lucky_launches_neither_win_nor_cost_a_victory() -> None:
     said = modes.conclusion(judged(early=[300.0, 300.0, 120.0, 120.0, 120.0], steady=[110.0] * 5), [])
-    assert "steady, 1.10 " in said[0] and said[1].endswith("early")
+    assert said[0].startswith("the fastest: early, 1.20 ")
     said = modes.conclusion(judged(early=[300.0, 300.0, 101.0, 102.0, 101.0], steady=[101.0] * 5), [])
     assert said[0] == "no mode is clearly faster than the serial code"
 

@@ -1,11 +1,13 @@
 """All commands name the same fastest mode, and the same ties, from equal samples."""
 
+import math
 import random
 import shutil
 
 import pytest
 from model_study import PAIR, change, study_and_records
 from program import ROOT
+from scipy.stats import wilcoxon
 
 from benchmarks import modes
 from plots.estimates.to_target import ranking_of
@@ -17,6 +19,7 @@ from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.race import Race
 from prl.measuring.estimates import speedup
 from prl.measuring.ranking import TOO_FEW_PAIRS, rank
+from prl.measuring.victory import is_victory
 from prl.modes import ALL_REDUCE
 
 # The simplest mode comes last, so that no order of rows can name it by chance.
@@ -103,6 +106,42 @@ def test_the_commands_agree_on_noisy_samples(seed):
     speeds = samples((1.5, 1.35, 1.2), noise=0.08, seed=seed, pairs=4 + seed)
     first, *others = (command(speeds) for command in COMMANDS)
     assert others == [first] * len(others)
+
+
+@pytest.mark.parametrize("command", COMMANDS)
+@pytest.mark.parametrize("pairs", [3, 5, 9, 14, 27])
+def test_a_faster_launch_never_takes_a_victory_away(command, pairs):
+    generator = random.Random(pairs)
+    for seed in range(6):
+        centres = [generator.uniform(1.0, 1.6) for _ in range(3)]
+        speeds = samples(centres, generator.choice([0.005, 0.03, 0.1]), seed, pairs)
+        winner, _ = command(speeds)
+        for _ in range(3):
+            speeds[winner][generator.randrange(pairs)] *= generator.choice([1.02, 1.7, 10])
+            assert command(speeds)[0] == winner
+
+
+@pytest.mark.parametrize("command", COMMANDS)
+def test_a_mode_that_lost_every_pair_is_not_named_for_being_simpler(command):
+    speeds = {"all-reduce": [1.51, 1.7, 1.7, 1.7, 3], "processes": [1] * 5, "threads": [1.5] * 5, "serial": [1] * 5}
+    assert command(speeds) == ("all-reduce", {"threads"})
+
+
+@pytest.mark.parametrize("pairs", [3, 5, 8, 30])
+def test_an_equal_mode_wins_no_more_often_than_the_interval_allows(pairs):
+    generator = random.Random(pairs)
+    trials = [[generator.lognormvariate(0, 0.15) for _ in range(pairs)] for _ in range(1000)]
+    victories = sum(is_victory(speedup(speeds, [1] * pairs)) for speeds in trials)
+    assert 10 <= victories <= 40  # 2.5 % of the trials, within three deviations
+
+
+@pytest.mark.parametrize("pairs", [7, 12, 20])
+def test_a_victory_agrees_with_scipys_signed_rank_test(pairs):
+    generator = random.Random(pairs)
+    for _ in range(30):
+        logarithms = [generator.gauss(0.2, 0.3) for _ in range(pairs)]
+        lead = speedup(list(map(math.exp, logarithms)), [1] * pairs, among=2, error=0.05)
+        assert is_victory(lead) == (wilcoxon(logarithms, alternative="greater").pvalue <= 0.0125)
 
 
 def test_a_studys_answer_names_the_simplest_of_a_tie_last():

@@ -29,6 +29,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Hashable, Mapping, Sequence
+from dataclasses import astuple, dataclass
 from typing import TypeVar
 
 import numpy as np
@@ -43,7 +44,23 @@ _FEWEST_FOR_RANGE = 5  # the fewest values whose range has a coverage worth nami
 ERROR = 0.05
 _ERROR_OF_A_LOOK = 0.0025
 _FEWEST_FOR_CORRELATION = 8
+# The deviations of a pair's logarithmic ratio on a noisy machine, where the pairs are too few to tell their own.
+_DEVIATION_OF_TIMINGS = 0.15
+DEVIATION_OF_SEEDS = 0.5
 Key = TypeVar("Key", bound=Hashable)
+
+
+@dataclass(frozen=True, kw_only=True)
+class PairedEstimate(Estimate):
+    """A ratio that keeps its pairs, from which victory.py decides."""
+
+    ratios: tuple[float, ...]  # in the order of time
+    tail: float  # the chance of error at each end of an interval
+    deviation: float = _DEVIATION_OF_TIMINGS
+
+
+def with_pairs(estimate: Estimate, ratios: Sequence[float], among: int, error: float = ERROR) -> PairedEstimate:
+    return PairedEstimate(*astuple(estimate), ratios=tuple(ratios), tail=error / 2 / among)
 
 
 def error_after(pairs: int, is_answered: bool) -> float:
@@ -109,7 +126,10 @@ def speedup(speeds: Sequence[float], baseline: Sequence[float], among: int = 1, 
     pairs = min(len(speeds), len(baseline))
     below = np.median(baseline) if len(speeds) == 1 else np.asarray(baseline[:pairs], dtype=float)
     with np.errstate(divide="ignore", invalid="ignore"):
-        return typical(list(np.asarray(speeds[:pairs], dtype=float) / below), among, error)
+        ratios = list(np.asarray(speeds[:pairs], dtype=float) / below)
+        if error is None:
+            error = error_after(pairs, is_answered=pairs in LOOKS)
+        return with_pairs(typical(ratios, among, error), ratios, among, error)
 
 
 def geometric_mean(values: Sequence[float], among: int = 1) -> Estimate:

@@ -1,8 +1,9 @@
 """The one rule for the fastest mode, which `prl advise`, `make modes` and all reports use.
 
-Every two modes, the baseline among them, are compared in their own pairs. The intervals are widened for the number of
-rivals, so that the modes which nobody beats include the truly fastest one (subset selection; Gupta, Technometrics 7,
-1965). Those modes are tied, and the simplest of them is the winner.
+Every two modes, the baseline among them, are compared in their own pairs (victory.py). The intervals are widened for
+the number of rivals, so that the modes which nobody beats include the truly fastest one (subset selection; Gupta,
+Technometrics 7, 1965). Those modes are tied. The winner is the baseline if it is among them. Otherwise it is the
+simplest, after preferring modes that did not lose every pair to a rival, and then modes that beat the baseline.
 """
 
 from __future__ import annotations
@@ -13,8 +14,8 @@ from dataclasses import dataclass
 from itertools import permutations
 from typing import Any, Generic
 
-from prl.measuring.decisions import Side, compared
 from prl.measuring.estimates import FEWEST, Key
+from prl.measuring.victory import is_victory, wins_every_pair
 from prl.statistics import Estimate
 
 # How many times as fast the first is as the second in their pairs, with an interval that holds for so many rivals.
@@ -72,15 +73,18 @@ def rank(
         return Standings(None, (), reasons, frozenset())
 
     victories = set()
+    lost_every_pair = set()
     for first, second in permutations([baseline, *gains], 2):
         lead = ratio(first, second, len(gains))
-        if lead is not None and compared(lead) is Side.ABOVE:
+        if lead is not None and is_victory(lead):
             victories.add((first, second))
+        if lead is not None and wins_every_pair(lead):
+            lost_every_pair.add(second)
     beaten = {second for _, second in victories}
 
-    def preference(mode: Key) -> tuple[bool, tuple[int, ...], float]:
+    def preference(mode: Key) -> tuple[bool, bool, tuple[int, ...], float]:
         # Scattered timings keep a mode unbeaten, so one that is shown to beat the baseline comes before it.
-        return (mode, baseline) not in victories, _complexity(modes[mode]), -gains[mode]
+        return mode in lost_every_pair, (mode, baseline) not in victories, _complexity(modes[mode]), -gains[mode]
 
     order = [baseline, *sorted(gains, key=preference)]
     # Pairs from different passes can make a circle of victories, which leaves nobody unbeaten.
