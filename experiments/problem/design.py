@@ -28,6 +28,7 @@ from experiments.problem.sizing import (
     basic_modes,
     fit_timings,
     fit_trainings,
+    seconds_for_ranking,
     seconds_for_whole_trainings,
     training_modes,
 )
@@ -42,8 +43,8 @@ _PLANNED_SHARE = 0.9
 _TIMING_SHARE = 0.4
 # The timings get this share where the usual one has no room for the mode that is most often the fastest.
 _LARGER_TIMING_SHARE = 0.6
-# The timings' share grows to these until threads, processes and MPI fit, since they precede whole trainings.
-_SHARES_FOR_BASIC_MODES = (0.8, 1.0)
+# An advised budget has this much room, since the next call times the problem anew and may find it slower.
+_HEADROOM = 1.2
 REPORT_SECONDS = 20.0  # the part of a budget that is kept for the report
 _MOST_NAMES = 4
 
@@ -167,21 +168,14 @@ class Design:
         for mode in modes:
             if reason := self._obstacle(mode):
                 self._refusals[mode] = reason
-        timings, launches = self._timings(modes, _TIMING_SHARE)
-        lacks_learner_threads = BY_NETWORK in {mode.form for mode in self._usable(modes)} - {
-            mode.form for mode in timings.modes
-        }
-        if lacks_learner_threads:
-            timings, launches = self._timings(modes, _LARGER_TIMING_SHARE)
-        for share in (_LARGER_TIMING_SHARE, *_SHARES_FOR_BASIC_MODES):
-            if self._lacks_basic_modes(modes, timings):
-                timings, launches = self._timings(modes, share)
+        timings, launches = self._timings(modes)
         if self._lacks_basic_modes(modes, timings) and self._probe.has_uneven_steps:
             self._with_remedy = False
-            timings, launches = self._timings(modes, 1.0)
-        training_groups = self._training_groups(modes, launches * timings.pass_seconds)
+            timings, launches = self._timings(modes)
+        # Whole trainings get no time as long as the timings are too few to rank the modes.
+        training_groups = self._training_groups(modes, max(launches, FEWEST_LAUNCHES) * timings.pass_seconds)
         if not training_groups:
-            timings, launches = self._timings(modes, 1.0)
+            timings, launches = self._timings(modes, with_trainings=False)
         groups = [_timing_group(timings, weak, launches) for weak in sorted({mode.weak for mode in timings.modes})]
         if cut := [mode for mode in self._usable(modes) if mode not in timings.modes]:
             self.left_out.append(f"The budget has no room to time {_named(cut, timings.modes)}.")
@@ -240,10 +234,21 @@ class Design:
     def _lacks_basic_modes(self, modes: list[Mode], timings: Timings) -> bool:
         return not set(basic_modes(self._probe, self._usable(modes))) <= set(timings.modes)
 
-    def _timings(self, modes: list[Mode], share: float) -> tuple[Timings, int]:
-        """The timings that fit into this share of the time that is left, and their number of launches."""
+    def _timing_seconds(self, usable: list[Mode], available: float) -> float:
+        """The timings' part of the available seconds. They get what a ranking needs before trainings get anything."""
+        seconds = _TIMING_SHARE * available
+        timings = fit_timings(self._probe, usable, self._main_place, seconds, self._with_remedy)
+        if BY_NETWORK in {mode.form for mode in usable} - {mode.form for mode in timings.modes}:
+            seconds = _LARGER_TIMING_SHARE * available
+        seconds = max(seconds, seconds_for_ranking(self._probe, usable, self._main_place))
+        return min(seconds, available)
+
+    def _timings(self, modes: list[Mode], with_trainings: bool = True) -> tuple[Timings, int]:
+        """The timings that fit into their part of the time that is left, and their number of launches."""
         while usable := self._usable(modes):
-            seconds = share * self._budget.left(_PLANNED_SHARE)
+            seconds = self._budget.left(_PLANNED_SHARE)
+            if with_trainings:
+                seconds = self._timing_seconds(usable, seconds)
             timings = fit_timings(self._probe, usable, self._main_place, seconds, self._with_remedy)
             if not self._ask_about(timings.modes):
                 return timings, max(timings.launches(seconds), self._probe.earlier_group("strong")["replicates"])
@@ -251,15 +256,18 @@ class Design:
 
     def _budget_option(self, run_seconds: float) -> str:
         """The option for a budget that holds runs of this length, the planning and the report."""
-        seconds = (run_seconds + self._budget.used()) / _PLANNED_SHARE + REPORT_SECONDS
+        seconds = _HEADROOM * (run_seconds + self._budget.used()) / _PLANNED_SHARE + REPORT_SECONDS
         return f"--budget {math.ceil(seconds / 60)}m"
 
     def _budget_for_basic_modes(self, modes: list[Mode]) -> str:
-        seconds = FEWEST_LAUNCHES * Timings(self._probe, basic_modes(self._probe, self._usable(modes))).pass_seconds
+        seconds = seconds_for_ranking(self._probe, self._usable(modes), self._main_place)
         return f"Enough timings to rank the modes are predicted to fit into {self._budget_option(seconds)}."
 
-    def _remedy(self, modes: list[Mode]) -> str:
-        seconds = seconds_for_whole_trainings(self._probe, modes) / (1 - _TIMING_SHARE)
+    def _remedy(self, modes: list[Mode], trained: list[Mode]) -> str:
+        training_seconds = seconds_for_whole_trainings(self._probe, trained)
+        seconds = training_seconds
+        while seconds - self._timing_seconds(self._usable(modes), seconds) < training_seconds:
+            seconds *= 1.1
         return f"Trainings of full length are predicted to fit into {self._budget_option(seconds)}."
 
     def _training_groups(self, modes: list[Mode], timing_seconds: float) -> list[Group]:
@@ -272,7 +280,8 @@ class Design:
         self.trainings = trainings
         if trainings is None:
             self.left_out.append(
-                f"The budget has no room for whole trainings, so convergence is not measured. {self._remedy(wanted)}"
+                "The budget has no room for whole trainings, so convergence is not measured. "
+                + self._remedy(modes, wanted)
             )
             return []
         if cut := [mode for mode in wanted if mode not in trainings.modes]:
@@ -282,6 +291,6 @@ class Design:
             size = self._probe.configuration["steps_per_round"]
             self.left_out.append(
                 f"The budget shortens each training from {size * self._probe.rounds:,} "
-                f"to {size * trainings.rounds:,} steps. {self._remedy(wanted)}"
+                f"to {size * trainings.rounds:,} steps. {self._remedy(modes, wanted)}"
             )
         return [_training_group(trainings)]

@@ -154,7 +154,8 @@ class Request:
             probed = probe(build, options, cores, probing, budget.left() - probing.left())
         except SlowProblem as slow:
             raise self._too_short(slow) from None
-        print(f"a round takes {probed.workload.seconds:.2g} s; checking which modes can run it", flush=True)
+        round_time = f"a round of the preset {probed.configuration['preset']} takes {probed.workload.seconds:.2g} s"
+        print(f"{round_time}; checking which modes can run it", flush=True)
         probed = replace(probed, earlier=earlier or {})
         design = Design(build, self.hosts, probed, budget)
         try:

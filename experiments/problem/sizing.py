@@ -91,12 +91,25 @@ def _was_timed(probe: Probe, mode: Mode) -> bool:
     return cell is not None and mode.workers in cell.get("worker_counts", group["worker_counts"])
 
 
-def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float, with_remedy: bool = True) -> Timings:
-    usable = modes
+def _kept_modes(probe: Probe, modes: list[Mode], main_place: str, with_remedy: bool) -> list[Mode]:
+    """The modes that are timed however short the budget is."""
     kept = _against_uneven_steps(probe, modes, main_place) if with_remedy else []
     # One row with the GPU is always timed, since no other row says what the device is worth.
     kept += with_most_workers(_with_cores(probe, [mode for mode in modes if mode.form == GPU_LEARNER]))
     kept += [mode for mode in modes if _was_timed(probe, mode)]
+    return kept
+
+
+def seconds_for_ranking(probe: Probe, modes: list[Mode], main_place: str) -> int:
+    """The fewest seconds in which fit_timings() gives the basic modes enough launches to be ranked."""
+    needed = {*basic_modes(probe, modes), *_kept_modes(probe, modes, main_place, with_remedy=True)}
+    timings = Timings(probe, [mode for mode in modes if mode in needed])
+    return math.ceil(FEWEST_LAUNCHES * timings.pass_seconds)
+
+
+def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float, with_remedy: bool = True) -> Timings:
+    usable = modes
+    kept = _kept_modes(probe, modes, main_place, with_remedy)
 
     def timings_of(chosen: list[Mode]) -> Timings:
         wanted = {*chosen, *kept}

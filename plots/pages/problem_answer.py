@@ -9,7 +9,7 @@ from experiments.running.stored_steps import TIMING_OPTIONS
 from plots.estimates.to_target import Ranking, ranking_of
 from plots.pages.recommendation import options_of_run, recommendation, train_command
 from plots.pages.standard.groups import Cell, Group, why_undecided, workload_name
-from plots.pages.standard.notes import titles
+from plots.pages.standard.notes import listed, titles
 from plots.records import Record
 from plots.render.blocks import Block, MethodNotes, Recommendation
 from plots.render.text import literal
@@ -34,6 +34,18 @@ def _command(group: Group, cell: str, study_options: Record) -> list[Block]:
 
 def _problem(group: Group) -> str:
     return workload_name(cell.configuration for cell in group.measured)
+
+
+def preset_sentence(groups: Sequence[Group], study_options: Record) -> str:
+    """A sentence that names the preset of the measured runs, or '' if their records have none."""
+    presets = {cell.configuration.get("preset") for group in groups for cell in group.measured}
+    names = [f"**{literal(preset)}**" for preset in sorted(filter(None, presets))]
+    if not names:
+        return ""
+    sentence = f"The runs used the {'presets' if len(names) > 1 else 'preset'} {listed(names)}"
+    if "preset" in study_options:
+        return f"{sentence}."
+    return f"{sentence}, and `--preset` chooses another."
 
 
 def _overruled(groups: Sequence[Group], fastest: Cell, study_options: Record) -> list[Block]:

@@ -1,6 +1,8 @@
 """`prl reproduce --env`: the study that it writes for a problem of known cost."""
 
+import random
 import re
+from collections import Counter
 from dataclasses import replace
 from pathlib import Path
 
@@ -22,6 +24,7 @@ from prl.advice.workload import Workload
 from prl.options import typed
 
 CONFIGURATION = {"algorithm": "ppo", "environments": 16, "steps_per_round": 2048, "hyperparameters": {"minibatch": 64}}
+CONFIGURATION["preset"] = "d4"
 PROFILE = {"simulator": "", "configuration": CONFIGURATION, "can_stagger_resets": True}
 WORKLOAD = Workload("ppo", 16, 2048, 0.1, 0.1, 320, 8, PROFILE, 0.3, "--warmup-rounds 1")
 
@@ -266,6 +269,36 @@ def test_a_budget_that_cannot_rank_the_basic_modes_names_one_that_can(task_for):
     task = task_for("--budget", budget, "--dry-run")
     assert {run.cell.option("collect") for run in runs_of(task) if run.replicate == 3} >= {"threads", "mpi"}
     assert advice(task) == []
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_timings_precede_trainings_and_each_advised_budget_is_larger_and_keeps_its_promise(task_for, monkeypatch, seed):
+    generator = random.Random(seed)
+    monkeypatch.setenv("PRL_ASSUME_CORES", generator.choice(["2", "8"]))
+    on_machine(monkeypatch, gpus=generator.choice([(), ("A100",)]), cuda_reason="")
+    step_seconds = {"mean": generator.choice([1.1e-4, 1.1e-3]), "median": 1e-4, "longest": 0.1}
+    monkeypatch.setitem(PROFILE, "step_seconds", step_seconds)
+    slow = replace(WORKLOAD, collect_seconds=generator.uniform(2, 5))
+    monkeypatch.setattr(request, "probe", lambda _, options, *__: Probe(options, slow, 3, True, 0.001, []))
+
+    def planned(minutes):
+        """The fewest timings of a basic mode, the steps of a training, and the sentences on what is left out."""
+        task = task_for("--budget", f"{minutes}m", "--dry-run")
+        names = [run.cell.name.partition(".")[2] for run in runs_of(task)]
+        counts = Counter(name for name in names if re.fullmatch(r"strong-[a-z]+-\d+", name))
+        places = ("threads", "processes", "mpi")
+        timings = min(max((counts[name] for name in counts if place in name), default=0) for place in places)
+        steps = [run.cell.length({}) for run in runs_of(task) if run.cell.group == "learning"]
+        return timings, max(steps, default=0), "\n".join(task.outside.left_out)
+
+    for minutes in (1, 3, 4):
+        timings, steps, left_out = planned(minutes)
+        for_ranking = re.findall(r"rank.*--budget (\d+)m", left_out)
+        assert bool(for_ranking) == (timings < 3)
+        for advised in map(int, for_ranking):
+            assert steps == 0 and advised > minutes and planned(advised)[0] >= 3
+        for advised in map(int, re.findall(r"full length.*--budget (\d+)m", left_out)):
+            assert advised > minutes and planned(advised)[1] == 3 * 2048
 
 
 def test_threads_processes_and_mpi_are_launched_before_any_variant(task_for):

@@ -68,6 +68,21 @@ def test_many_rows_and_warnings_fit_a_terminal_and_begin_with_the_five_modes(pag
     assert isinstance(next(block for block in page.shown if isinstance(block, Table | Figure)), Table)
 
 
+@pytest.mark.parametrize("seeds", [1, 3])
+def test_the_answer_for_a_problem_names_its_preset_with_or_without_a_winner(page_of, seeds):
+    _, records = study_and_records(with_request("--env Mine", PAIR), seeds=seeds)
+    records.plan["runs"] = []
+    for cell, runs in records.runs.items():
+        records.plan["runs"].append({"cell": cell, "replicate": 1, "record": "", "command": "prl train"})
+        for run in runs.values():
+            run.update(turns={}, parameters_digest="same")
+            run["configuration"] |= {"preset": "unusual", "schedule": "lock-step"}
+    page = page_of(records)
+    for blocks in (page.printed, page.shown):
+        assert "unusual" in page_for_terminal(blocks[: blocks.index(tables_of(blocks)[0])])
+    assert ("prl train" in page_for_terminal(page.printed)) == (seeds == 3)
+
+
 def test_a_table_that_was_not_measured_is_one_line_and_a_users_study_gets_no_other_rows(page_of):
     _, records = study_and_records(PAIR + '[groups.g]\nshows = ["speedup"]')
     lines = page_for_terminal(page_of(records).printed).splitlines()

@@ -10,10 +10,11 @@ from experiments.criteria.documents import Documents
 from experiments.planning.page import MOST_FINDINGS
 from experiments.planning.quick import is_in_grid
 from experiments.planning.study import Study
+from experiments.problem.request import is_of_a_problem
 from plots.estimates.declared import declarations, declared_tables
 from plots.estimates.estimates import Estimates
 from plots.estimates.fastest import fastest
-from plots.pages.problem_answer import problem_answer
+from plots.pages.problem_answer import preset_sentence, problem_answer
 from plots.pages.standard import commands, figures, losses, notes, stopwatch, tables
 from plots.pages.standard.answer import answer
 from plots.pages.standard.groups import Group, groups_of, is_standard, load_warning, unbeaten
@@ -30,6 +31,7 @@ from plots.render.blocks import (
     MethodNotes,
     Paragraph,
     Question,
+    Recommendation,
     Row,
     Table,
 )
@@ -70,7 +72,14 @@ def _opening(study: Study, records: RecordSet, groups: Sequence[Group]) -> list[
         warnings.append(_WARNED)
     warnings += map(literal, stored.get("left_out", ()))
     question = literal(_source(records, study.name).get("question", "")) or _QUESTION
-    advice = problem_answer(groups, _source(records, study.name).get("options", {}))
+    options = _source(records, study.name).get("options", {})
+    advice = problem_answer(groups, options)
+    if is_of_a_problem(stored.get("source", "")) and (preset := preset_sentence(groups, options)):
+        # The terminal prints the recommendation, or the findings if there is none.
+        if advice and isinstance(advice[0], Recommendation):
+            advice[0] = Recommendation(f"{preset} {advice[0].text}")
+        else:
+            sentences.insert(0, preset)
     for group in groups:
         advice += commands.recommendation(group, f"**{literal(group.title)}:** " if len(groups) > 1 else "")
     return [Question(question), *advice, Answer(tuple(sentences)), *map(Caveat, dict.fromkeys(warnings))]
