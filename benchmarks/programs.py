@@ -8,7 +8,7 @@ import re
 import signal
 import subprocess
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -83,7 +83,9 @@ def _why_ended(child: Child, status: int) -> str:
     return f"the program exited with status {status} and no message"
 
 
-def _document_of(name: str, command: Sequence[str], timeout_seconds: float) -> dict[str, Any]:
+def _document_of(
+    name: str, command: Sequence[str], timeout_seconds: float, watch: Callable[[Child], None]
+) -> dict[str, Any]:
     """A program in which a row failed exits with 1, but its document still holds the other rows."""
     with tempfile.TemporaryDirectory() as folder:
         output = Path(folder, "out.json")
@@ -93,6 +95,7 @@ def _document_of(name: str, command: Sequence[str], timeout_seconds: float) -> d
             remedy = "; mpirun is in Debian's openmpi-bin" if command[0] == "mpirun" else ""
             raise BenchmarkError(f"{name}: {command[0]} is missing{remedy}") from error
         with child:
+            watch(child)
             status = child.finish()
             reason = _why_ended(child, status) if status != 0 else "the program wrote no JSON"
         try:
@@ -120,11 +123,16 @@ def launch_command(benchmarks: Sequence[Benchmark], options: Sequence[str]) -> l
     ]
 
 
-def run_launch(benchmarks: Sequence[Benchmark], options: Sequence[str], timeout_seconds: float) -> dict[str, Any]:
+def run_launch(
+    benchmarks: Sequence[Benchmark],
+    options: Sequence[str],
+    timeout_seconds: float,
+    watch: Callable[[Child], None] = lambda _: None,
+) -> dict[str, Any]:
     """Runs them, which are of one program, and returns Google Benchmark's document, failed rows included.
-    Raises BenchmarkError."""
+    `watch` is called once the program has started. Raises BenchmarkError."""
     first = benchmarks[0]
-    document = _document_of(first.program.name, launch_command(benchmarks, options), timeout_seconds)
+    document = _document_of(first.program.name, launch_command(benchmarks, options), timeout_seconds, watch)
     measured = {short_name(str(result["name"])) for result in document["benchmarks"]}
     if missing_names := [short_name(b.name) for b in benchmarks if short_name(b.name) not in measured]:
         raise BenchmarkError(f"{first.program.name} measured no {', '.join(missing_names)}")

@@ -1,8 +1,8 @@
 """Chooses how each row is paired (pairing.py), and turns a pair of launches into one sample.
 
 A row of one thread is compared by its CPU time in a duet. CPU time does not show a sleep or a lock, so each side also
-runs alone, which gives its wall time per CPU second. Where neither side waits, that is measured only now and then.
-Other rows take short turns, and a program that cannot pause is launched after the other (interleaving.py).
+runs alone, which gives its wall time per CPU second (waiting.py). Where neither side waits, that is measured only now
+and then. Other rows take short turns, and a program that cannot pause is launched after the other (interleaving.py).
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from benchmarks.regress.footprint import START_UP
 from benchmarks.regress.interleaving import Sides, Turns, sides_in_turn
 from benchmarks.regress.pairing import Repetitions, SideFailedError, measured_repetitions, run_duet, run_in_turns
 from benchmarks.regress.verdicts import FAILED, Finding
+from benchmarks.regress.waiting import WaitingWatch
 from benchmarks.repetitions import REPETITIONS
 from plots.render.formats import SECONDS
 from prl.launcher import BenchmarkError
@@ -37,8 +38,8 @@ def _seconds(results: Repetitions, clock: str) -> list[float]:
     return [result[clock] * SECONDS[result["time_unit"]] for result in results]
 
 
-def _sample(head: Sequence[float], ratio: float) -> list[float]:
-    """Seconds of base and head in that ratio. Head's are its fastest, as in a check against its saved record."""
+def _pair_from_ratio(head: Sequence[float], ratio: float) -> list[float]:
+    """The seconds of base and head. Head gets its fastest repetition, and the base's time follows from the ratio."""
     return [min(head) / ratio, min(head)]
 
 
@@ -91,16 +92,16 @@ class PairedTurns(Turns):
     def _solo(self, name: str, side: str, row: Benchmark) -> float:
         """Runs one side alone, and returns its wall time per CPU second."""
         started = time.monotonic()
+        watch = WaitingWatch(self._timeouts[name])
         try:
-            document = run_launch([row], self._options(name), self._timeouts[name])
+            document = run_launch([row], self._options(name), self._timeouts[name], watch.await_end)
         except BenchmarkError as error:
             raise SideFailedError(side, str(error)) from error
         results = measured_repetitions(side, document)
         starts_slowly = time.monotonic() - started > _SLOW_START_SECONDS + 2 * self._min_time_seconds
         if starts_slowly and self._repetitions[name] == _PAIRED_REPETITIONS:
             self._repetitions[name] *= 2
-        # Other programs only ever add to the wall time, so the least disturbed repetition counts.
-        return max(1.0, min(float(result["real_time"]) / max(result["cpu_time"], 1e-9) for result in results))
+        return watch.wall_per_cpu(results)
 
     def _measure_waiting(self, name: str, rows: Mapping[str, Benchmark]) -> None:
         known = self._wall_per_cpu.get(name)
@@ -117,7 +118,7 @@ class PairedTurns(Turns):
         seconds = {}
         for side, wall_per_cpu in self._wall_per_cpu[name].items():
             seconds[side] = [wall_per_cpu * cpu_seconds for cpu_seconds in _seconds(results[side], "cpu_time")]
-        return _sample(seconds["head"], fmean(seconds["head"]) / fmean(seconds["base"]))
+        return _pair_from_ratio(seconds["head"], fmean(seconds["head"]) / fmean(seconds["base"]))
 
     def _short_turns(self, name: str, rows: Mapping[str, Benchmark]) -> list[float]:
         results = run_in_turns(rows, self._options(name), self._timeouts[name])
@@ -127,4 +128,4 @@ class PairedTurns(Turns):
         base = _seconds(results["base"], "real_time")
         head = _seconds(results["head"], "real_time")
         ratio = median(after / before for before, after in zip(base, head, strict=True))
-        return _sample(head, ratio)
+        return _pair_from_ratio(head, ratio)

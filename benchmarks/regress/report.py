@@ -162,7 +162,7 @@ def _sensitivity(outcome: Outcome) -> str:
     sentence = f". The timings could have shown a slowdown of about {math.ceil(100 * median(visible))} %"
     if len(visible) > 1:
         sentence += f" in a typical row, and {math.ceil(100 * max(visible))} % in the noisiest"
-    return sentence + "."
+    return f"{sentence}. That includes the threshold of {100 * outcome.threshold:g} %."
 
 
 def headline(outcome: Outcome) -> str:

@@ -4,24 +4,26 @@ import math
 import os
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 
 import numpy as np
 import pytest
 from patience import HANG_SECONDS
 from program import PRL
 
-from benchmarks.programs import Benchmark
-from benchmarks.regress import decision, interleaving, paired_turns
+from benchmarks.programs import Benchmark, run_launch
+from benchmarks.regress import decision, interleaving, paired_turns, waiting
 from benchmarks.regress.__main__ import parse_arguments, request_of
 from benchmarks.regress.batches import run_batches
 from benchmarks.regress.interleaving import Sides
-from benchmarks.regress.pairing import SideFailedError, run_duet, run_in_turns
+from benchmarks.regress.pairing import SideFailedError, measured_repetitions, run_duet, run_in_turns
 from benchmarks.regress.report import Outcome, headline
 
 SIDES = ("base", "head")
 OPTIONS = ["--benchmark_min_time=0.0001", "--benchmark_repetitions=3"]
 SERIAL = "kernel"
 PARALLEL = "round/workers:2/manual_time"
+needs_schedstat = pytest.mark.skipif(not Path("/proc/self/schedstat").exists(), reason="the kernel keeps no schedstat")
 
 
 def real(program, name):
@@ -49,6 +51,37 @@ def test_both_sides_of_a_duet_get_one_cpu_and_a_failure_names_its_side(tmp_path)
         with pytest.raises(SideFailedError, match=rf":\s+{cpu} ") as failure:
             run_duet(real("returns", "returns/gae/16") | {side: Benchmark(program, "a")}, OPTIONS, cpu, HANG_SECONDS)
         assert failure.value.side == side
+
+
+def wall_per_cpu(row, **reported):
+    """Of a real launch, as if its repetitions had reported these times."""
+    watch = waiting.WaitingWatch(HANG_SECONDS)
+    document = run_launch(
+        [row], ["--benchmark_min_time=0.005", "--benchmark_repetitions=8"], HANG_SECONDS, watch.await_end
+    )
+    return watch.wall_per_cpu([result | reported for result in measured_repetitions("head", document)])
+
+
+@needs_schedstat
+@pytest.mark.parametrize(
+    ("program", "name"),
+    [("returns", "returns/gae/1024"), ("training_round", "ppo/end_to_end/fast/environments:16/cores:1/manual_time")],
+)
+def test_waiting_for_a_core_is_not_charged_to_a_row_that_never_blocks(program, name):
+    row = real(program, name)["head"]
+    wall_per_cpu(row)  # A first launch may block while its program is read from the disk.
+    assert wall_per_cpu(row, real_time=1e15) == 1
+
+
+@pytest.mark.parametrize(("queued", "switches", "expected"), [(0, 100, 1.2), (2, 100, 1.2), (2, 5, 1.2), (2, 1, 1)])
+def test_a_sleep_is_charged_without_the_time_in_the_queue(monkeypatch, queued, switches, expected):
+    usages = iter([(7, 3.0), (7 + switches, 4.0)])
+    monkeypatch.setattr(waiting, "_usage_of_children", lambda: next(usages))
+    monkeypatch.setattr(waiting, "_scheduled_seconds", lambda process: (1.0, queued if process == 42 else 0.0))
+    watch = waiting.WaitingWatch(HANG_SECONDS)
+    watch.await_end(SimpleNamespace(session=42, seconds=1.2 + queued, wait=lambda _: None))
+    repetition = {"cpu_time": 0.25, "real_time": (1.2 + queued) / 4, "time_unit": "s", "iterations": 1}
+    assert watch.wall_per_cpu([repetition] * 4) == pytest.approx(expected)
 
 
 @pytest.fixture
