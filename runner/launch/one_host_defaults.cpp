@@ -83,13 +83,16 @@ bool variable_allows_defaults(std::string_view variable) {
   return !of_batch_job && !tunes_transport && !moves_files;
 }
 
+std::vector<std::filesystem::path> open_mpi_parameter_files(const std::filesystem::path& system) {
+  const std::filesystem::path home = variable_or_empty("HOME");
+  return {home / ".openmpi/mca-params.conf", home / ".prte/mca-params.conf", system / "openmpi-mca-params.conf",
+          system / "openmpi-mca-params-override.conf"};
+}
+
 bool files_allow_defaults() {
   const std::filesystem::path system = mpi_configuration_folder();
   if (system.empty()) return false;
-  const std::filesystem::path home = variable_or_empty("HOME");
-  std::vector<std::filesystem::path> parameter_files = {
-      home / ".openmpi/mca-params.conf", home / ".prte/mca-params.conf", system / "openmpi-mca-params.conf",
-      system / "openmpi-mca-params-override.conf"};
+  std::vector<std::filesystem::path> parameter_files = open_mpi_parameter_files(system);
   // Distributions package the launcher of Open MPI 5 separately.
   for (const std::filesystem::path& folder : {system, system / "../prte", system / "../prrte"}) {
     if (!entries_of(folder / "prte-default-hostfile").empty()) return false;
@@ -110,6 +113,26 @@ void skip_search_for_devices() {
   ::setenv("HWLOC_PLUGINS_PATH", "", 0);
 }
 
+bool places_session_folder(std::string_view parameter) {
+  return contains_any(parameter.substr(0, parameter.find('=')), {"tmpdir_base", "session_dir"});
+}
+
+// Launchers of Open MPI 4 that start together race for a common session folder, and the loser fails
+// (https://github.com/open-mpi/ompi/issues/8510). mpirun creates the folder that is named here, and removes it.
+void name_own_session_folder() {
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    if (places_session_folder(*variable)) return;
+  }
+  for (const std::filesystem::path& file : open_mpi_parameter_files(mpi_configuration_folder())) {
+    if (std::ranges::any_of(entries_of(file), places_session_folder)) return;
+  }
+  std::error_code error;
+  const std::filesystem::path parent = std::filesystem::temp_directory_path(error);
+  if (error) return;
+  const std::string name = "ompi.prl." + std::to_string(::getuid()) + "." + std::to_string(::getpid());
+  ::setenv("OMPI_MCA_orte_top_session_dir", (parent / name).c_str(), 0);
+}
+
 }  // namespace
 
 void set_one_host_defaults(int open_mpi_major) {
@@ -124,6 +147,7 @@ void set_one_host_defaults(int open_mpi_major) {
   // networks.
   ::setenv(("OMPI_MCA_btl_" + shared_memory + "_eager_limit").c_str(), "32768", 0);
   skip_search_for_devices();
+  if (open_mpi_major < 5) name_own_session_folder();
 }
 
 }  // namespace prl

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from patience import HANG_SECONDS
-from program import PRL
+from program import PRL, skip_without_open_mpi
 
 from experiments.running.scratch import Scratch
 from prl.launcher import processes_of_session
@@ -31,11 +31,13 @@ def test_the_next_call_removes_the_files_of_killed_ranks_but_not_those_of_anothe
 
 
 def test_launchers_that_start_together_have_a_session_folder_each(tmp_path):
+    skip_without_open_mpi()
     with WarmProgram(folder=tmp_path) as first, WarmProgram(folder=tmp_path) as second:
         for program in (first, second):
             program.start(["PRL_TURN_ROUNDS=1", str(PRL), *TRAINING.split()])
         for program in (first, second):
             program.await_answer(HANG_SECONDS, lambda: None)
-        assert len([*tmp_path.glob("*/ompi.*"), *tmp_path.glob("*/prte.*")]) == 2
+        # The name of a session folder depends on the version of Open MPI.
+        assert len({path.parent for path in tmp_path.glob("*/*") if path.is_dir()}) == 2
         for program in (first, second):
             program._child.end()

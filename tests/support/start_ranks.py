@@ -2,6 +2,7 @@
 
 import os
 import sys
+import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "python"))
@@ -12,4 +13,6 @@ from prl.mpi_launcher import launcher_of
 if __name__ == "__main__":
     ranks, program = sys.argv[1:]
     words = launcher_of(Path(program)).on_this_host(int(ranks))
-    os.execvpe(words[0], [*words, program], one_host_environment())
+    # Launchers of Open MPI 4 that start together race for a common session folder. Each removes its own at its end.
+    session = {"OMPI_MCA_orte_top_session_dir": f"{tempfile.gettempdir()}/ompi.prl.{os.getuid()}.{os.getpid()}"}
+    os.execvpe(words[0], [*words, program], one_host_environment() | session)

@@ -1,9 +1,10 @@
 """What prl tells the mpirun that it starts. A script that prints its environment stands in for mpirun."""
 
 import subprocess
+from pathlib import Path
 
 import pytest
-from program import PRL, skip_without_open_mpi
+from program import PRL, open_mpi_version, skip_without_open_mpi
 
 SYSTEM_FILE = "etc/openmpi-mca-params.conf"
 USER_FILE = ".openmpi/mca-params.conf"
@@ -35,6 +36,22 @@ DEFAULTS = {"OMPI_MCA_pml", "OMPI_MCA_btl", "HWLOC_COMPONENTS", "HWLOC_PLUGINS_P
     ],
 )
 def test_defaults_are_for_one_host_and_yield_to_the_user(tmp_path, variables, files, added):
+    seen = variables_of_mpirun(tmp_path, variables, files)
+    assert variables.items() <= seen.items()
+    assert (seen.keys() - variables.keys()) & DEFAULTS == added
+
+
+def test_each_launcher_of_open_mpi_4_has_a_session_folder_unless_the_user_places_it(tmp_path):
+    if open_mpi_version() != 4:
+        pytest.skip("only the launchers of Open MPI 4 share a session folder")
+    name = "OMPI_MCA_orte_top_session_dir"
+    first, second = (Path(variables_of_mpirun(tmp_path, {"TMPDIR": str(tmp_path)}, {})[name]) for _ in range(2))
+    assert first != second and first.parent == second.parent == tmp_path
+    assert name not in variables_of_mpirun(tmp_path, {"OMPI_MCA_orte_tmpdir_base": "/scratch"}, {})
+    assert name not in variables_of_mpirun(tmp_path, {}, {USER_FILE: "orte_tmpdir_base = /scratch"})
+
+
+def variables_of_mpirun(tmp_path, variables, files):
     skip_without_open_mpi()
     for name, text in {"bin/mpirun": "#!/bin/sh\nexec /usr/bin/env\n", SYSTEM_FILE: "", **files}.items():
         if text is not None:
@@ -43,6 +60,4 @@ def test_defaults_are_for_one_host_and_yield_to_the_user(tmp_path, variables, fi
     (tmp_path / "bin/mpirun").chmod(0o755)
     environment = {"PATH": str(tmp_path / "bin"), "HOME": str(tmp_path), **variables}
     printed = subprocess.check_output([PRL, "train", "--collect", "mpi", "--workers", "2"], env=environment, text=True)
-    seen = dict(line.split("=", 1) for line in printed.splitlines())
-    assert variables.items() <= seen.items()
-    assert (seen.keys() - variables.keys()) & DEFAULTS == added
+    return dict(line.split("=", 1) for line in printed.splitlines())
