@@ -86,6 +86,7 @@ class Study:
     refused: dict[str, str] = field(default_factory=dict)  # by cell: why the runner does not take its options
     views: tuple[DeclaredTable, ...] = ()  # the tables that its file declares
     outline: Outline | None = None
+    from_mode_lists: frozenset[str] = frozenset()  # the names of the cells that a group's key `modes` has added
 
     def experiment(self, name: str) -> Experiment:
         return next(experiment for experiment in self.experiments if experiment.id == name)
@@ -107,6 +108,7 @@ class Study:
     def cells_on(self, build: Build) -> list[StudyCell]:
         """A cell with {workers} in its name stands for one cell for each worker count of the machine."""
         cells = []
+        own_names = set()
         most_cores = max((self._cores_for(cell, build) for cell in self.cells), default=1)
         for cell in self.cells:
             if cell.only_with_gpu and not build.gpus:
@@ -116,7 +118,13 @@ class Study:
                 values = {**sweep_sizes(most_cores), "workers": workers, "all_cores": build.physical_cores}
                 values["one_worker_less"] = max(1, workers - 1)
                 options = tuple((key, _shared_out(fill(value, values), workers)) for key, value in cell.options)
-                cells.append(self._placed(replace(cell, name=fill(cell.name, values), options=options)))
+                name = fill(cell.name, values)
+                # A group's own cells come before its listed modes, and replace those of the same name.
+                if cell.name not in self.from_mode_lists:
+                    own_names.add(name)
+                elif name in own_names:
+                    continue
+                cells.append(self._placed(replace(cell, name=name, options=options)))
         if twice := [name for name, count in Counter(cell.name for cell in cells).items() if count > 1]:
             raise ValueError(f"{self.path}: two cells are named '{twice[0]}' once {{workers}} is filled in: rename one")
         return cells
@@ -272,6 +280,14 @@ def _groups(data: dict[str, Any], outside: bool) -> dict[str, Any]:
     }
 
 
+def _cells_from_mode_lists(study: str, data: dict[str, Any], groups: dict[str, Any]) -> frozenset[str]:
+    names: set[str] = set()
+    for name, group in groups.items():
+        added = group["cells"].keys() - data["groups"][name]["cells"].keys()
+        names.update(prefix_of(study, name, group) + cell for cell in added)
+    return frozenset(names)
+
+
 def _declared(
     name: str, data: dict[str, Any], cells: tuple[StudyCell, ...], standard: bool, outside: bool
 ) -> tuple[tuple[Declaration, ...], tuple[DeclaredTable, ...]]:
@@ -351,6 +367,7 @@ def _parse(path: Path, source: str, outside: bool) -> Study:
         directory=directory,
         views=views,
         outline=outline_of(data),
+        from_mode_lists=_cells_from_mode_lists(name, data, groups),
     )
     if directory:
         import_functions(study.declared_with_functions, directory)

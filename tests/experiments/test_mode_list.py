@@ -1,11 +1,14 @@
 """One row of MODES gives a mode to every command that races modes."""
 
 from dataclasses import replace
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+import synthetic
 
 from benchmarks import modes as make_modes
+from experiments.machine.build import Build
 from experiments.planning import study
 from experiments.problem import modes as problem_modes
 from experiments.problem.study_text import options_of
@@ -53,3 +56,50 @@ def test_advice_corrects_a_lag_unless_the_user_has_chosen(algorithm, given, corr
 def test_a_studys_listed_modes_know_the_spellings_of_ppo(options, corrected):
     cells = study._with_listed_modes({"modes": "grid", "cells": {}, "options": options})["cells"]
     assert ("lag-correction" in cells["pipelined-{workers}"]) == corrected
+
+
+CURVE = {"threads", "threads-all-reduce", "mpi-all-reduce", "fitted-pipeline"}
+GRID = CURVE | {"processes", "mpi", "processes-all-reduce", "mpi-messages", "learner-threads"}
+GRID |= {"pipelined", "asynchronous"}
+ALL = GRID | {"processes-learner-threads", "processes-pipelined", "mpi-pipelined"}
+ALL |= {"processes-asynchronous", "mpi-asynchronous"}
+
+
+def cells_of_group(modes, own_cells):
+    """The cells of a user's group with 2 and 4 workers, by name."""
+    source = f"""
+        options = {{ env = "CartPole-v1", trunk = "separate", rounds = 6 }}
+        [groups.g]
+        modes = "{modes}"
+        worker_counts = [2, 4]
+        [groups.g.cells]
+        serial = {{}}
+        {own_cells}
+    """
+    mine = study.load_study(Path("mine.toml"), outside=True, source=source)
+    build = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())
+    return {cell.name.removeprefix("mine.g-"): cell for cell in mine.cells_on(build)}
+
+
+@pytest.mark.parametrize(("modes", "released"), [("curve", CURVE), ("grid", GRID), ("all", ALL)])
+def test_a_released_list_keeps_its_modes(modes, released):
+    assert cells_of_group(modes, "").keys() == {"serial", *(f"{mode}-{count}" for mode in released for count in (2, 4))}
+
+
+def test_the_quick_profiles_curve_also_has_learner_threads():
+    cells = {cell.name: dict(cell.options) for cell in study.study_named("workers").cells}
+    (row,) = [row for row in MODES if row.name == "learner-threads"]
+    assert row.options.items() <= cells["workers.curve-learner-threads-{workers}"].items()
+
+
+def test_a_users_cell_replaces_the_listed_one_with_its_number_of_workers():
+    cells = cells_of_group("curve", 'threads-2 = { collect = "threads", workers = 2, grain = 1 }')
+    assert cells["threads-2"].option("grain") == "1"
+    assert not cells["threads-4"].option("grain")
+
+
+def test_two_cells_of_the_user_cannot_have_one_name():
+    own_cells = """threads-2 = { collect = "threads", workers = 2, grain = 1 }
+        "threads-{workers}" = { collect = "threads", workers = "{workers}" }"""
+    with pytest.raises(ValueError, match="threads-2"):
+        cells_of_group("curve", own_cells)
