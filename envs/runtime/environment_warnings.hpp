@@ -35,8 +35,9 @@ enum class WarningKind : std::uint8_t {
   kShorterLimit,
   kSlowExit,
   kFailedClose,
+  kSharedVariable,
 };
-inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kFailedClose) + 1;
+inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kSharedVariable) + 1;
 
 class EnvironmentWarnings {
  public:

@@ -25,6 +25,7 @@ from prl.env_host.masks import LateMaskWatch, mask_in, mask_method
 from prl.env_host.observations import Writer
 from prl.env_host.setting import Setting
 from prl.env_host.shared_batch import LAST_STEP, RESET, STEP, TERMINATED, TRUNCATED, SharedBatch
+from prl.env_host.variable_watch import VariableWatch
 from prl.env_host.world import World, scalar_reward
 
 LARGEST_SIZE, LARGEST_INT = inspection.LARGEST_SIZE, inspection.LARGEST_INT
@@ -66,9 +67,9 @@ class Batch:
         self._passed_trial = [False] * len(environments)
         self._failed_a_trial = False
         self._late_use = LateUseWatch()
-        self._generators = GeneratorWatch(
-            [each.unwrapped if isinstance(each, World) else each for each in environments]
-        )
+        watched = [each.unwrapped if isinstance(each, World) else each for each in environments]
+        self._generators = GeneratorWatch(watched)
+        self._variables = VariableWatch(watched)
         # The batch's step count now, at the last seeding, and at the start of each environment's episode.
         self._steps = 0
         self._seeded_at = 0
@@ -140,6 +141,8 @@ class Batch:
                 self._look_for_late_use()
             if self._steps == self._generators.next_look:
                 self._generators.look()
+            if self._steps == self._variables.next_look:
+                self._variables.look()
             if not again():
                 return
 

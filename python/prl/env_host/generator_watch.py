@@ -37,7 +37,7 @@ def _generators_in(value: Any, with_spaces: bool) -> Iterator[Any]:
             yield from _generators_in(part, with_spaces)
 
 
-def _holders_of(environment: Any) -> Iterator[tuple[Any, str, bool]]:
+def holders_of(environment: Any) -> Iterator[tuple[Any, str, bool]]:
     """Each module, layer and class from the outside in, with its name and whether instances share it."""
     for layer in layers_of(environment):
         kind = type(layer)
@@ -50,7 +50,7 @@ def _holders_of(environment: Any) -> Iterator[tuple[Any, str, bool]]:
 def _generators_of(environment: Any, with_spaces: bool) -> dict[Any, bool]:
     """Maps each generator to whether a class or a module holds it."""
     found: dict[Any, bool] = {}
-    for holder, _, shared in _holders_of(environment):
+    for holder, _, shared in holders_of(environment):
         for value in own_values(holder):
             for generator in _generators_in(value, with_spaces):
                 found[generator] = shared or found.get(generator, False)
@@ -127,7 +127,7 @@ class GeneratorWatch:
         """
         name = _noted_places(with_spaces).get(generator, "an unknown place")
         for environment in self._environments:
-            for holder, owner, _ in _holders_of(environment):
+            for holder, owner, _ in holders_of(environment):
                 for attribute, value in list(getattr(holder, "__dict__", {}).items()):
                     if generator in _generators_in(value, with_spaces):
                         name = f"{owner}.{'np_random' if attribute == '_np_random' else attribute}"

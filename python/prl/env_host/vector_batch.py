@@ -36,6 +36,7 @@ from prl.env_host.shared_batch import (
     SharedBatch,
 )
 from prl.env_host.tensors import holds_tensor, on_host
+from prl.env_host.variable_watch import VariableWatch
 from prl.env_host.vec_env import VecEnvAdapter
 from prl.env_host.warn import Kind, layers_of, warn, wrapper_warnings
 from prl.observation_parts import MASK_KEYS
@@ -114,7 +115,8 @@ class VectorBatch:
         self._split = Splitter(vector.single_observation_space, vector.num_envs)
         self._late_mask = LateMaskWatch(setting.watch_for_masks)
         members = getattr(layers_of(vector)[-1], "envs", None)
-        self._watches = (LateUseWatch(), GeneratorWatch(members if isinstance(members, list) else [vector]))
+        watched = members if isinstance(members, list) else [vector]
+        self._watches = (LateUseWatch(), GeneratorWatch(watched), VariableWatch(watched))
         self._steps = 0
         self._gives_tensors = False
         actions, method = vector.single_action_space, self._mask_method()

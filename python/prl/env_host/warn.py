@@ -26,6 +26,7 @@ class Kind(IntEnum):
     SHORTER_LIMIT = 16
     SLOW_EXIT = 17
     FAILED_CLOSE = 18
+    SHARED_VARIABLE = 19
 
 
 unsent: list[tuple[Kind, str]] = []

@@ -16,6 +16,7 @@ CASES = {
     "lost precision": (odd_env("Sum", offset=1.7e9) + " --normalise-observations true", "offset", None),
     "endless": (odd_env("Sum", length=0) + " --envs 1 --rounds 5", "--max-episode-steps", "--max-episode-steps 50"),
     "late global draws": (odd_env("Noisy", begin=20), "np_random", None),
+    "shared variable": (odd_env("Curriculum"), "Curriculum.episodes", None),
     "dead agent stays": (odd_env("Herd", stays=True) + " --algorithm mappo", "env.agents", None),
     "dead agent is paid": (odd_env("Herd", bonus=10) + " --algorithm ippo", "last step", None),
     "missing info": (odd_env("Sum") + " --log-info nothing --final-episodes 1", "nothing", None),
