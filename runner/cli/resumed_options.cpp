@@ -23,9 +23,16 @@ constexpr std::array kDefining = {
     "rescale_actions", "stagger_resets"};
 
 // These options are taken from the checkpoint together with the fields of the mode.
-constexpr std::array kBesideMode = {"preset",      "evaluation_threads", "step_cost",     "reset_cost",
-                                    "slow_worker", "cost_rounds",        "local_updates", "batch",
-                                    "steps",       "look_every",         "stop_at_error", "record_points"};
+constexpr std::array kBesideMode = {"evaluation_threads", "step_cost",     "reset_cost", "slow_worker",
+                                    "cost_rounds",        "local_updates", "batch"};
+
+// These options are taken in whichever mode the run goes on.
+constexpr std::array kOfEveryMode = {"preset",        "steps",      "stop_at_return",
+                                     "stop_at_error", "look_every", "record_points"};
+
+// These options are taken for a Python environment.
+constexpr std::array kOfPythonEnvironment = {"autoreset", "log_info", "env_timeout", "evaluation_instances",
+                                             "first_worker_index"};
 
 // These options say only who does the work, in the modes that are bitwise identical to the serial run.
 constexpr std::array kPlacingWork = {"--collect",    "--learner-threads",    "--agreement",
@@ -127,6 +134,7 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
       for (const char* option : kPlacingWork) options.erase(option);
     }
   }
+  for (const char* key : kOfEveryMode) take(mode, key, option_name(key), options);
   if (typed.contains("--checkpoint")) take(mode, "checkpoint_every", "--checkpoint-every", options);
   take(settings, "/steps", "--steps", options);
   if (typed.contains("--rounds")) options.erase("--steps");
@@ -136,7 +144,7 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
     options["--images"] = "whole";
     take(settings, "/images", "--images", options);
     take(settings, "/ignore_keys", "--ignore-keys", options);
-    take(mode, "autoreset", "--autoreset", options);
+    for (const char* key : kOfPythonEnvironment) take(mode, key, option_name(key), options);
   }
   options["--env"] = settings.at("/environment").get<std::string>();
   if (!typed.contains("--env") && is_python_environment(options["--env"])) {
@@ -146,6 +154,7 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
   }
   require_same_kind_of_network(settings, typed);
   take(mode, "network_threads", "--network-threads", options);
+  if (typed.contains("--network")) take(mode, "env_timeout", "--env-timeout", options);
   std::vector<std::string> words;
   for (const auto& [option, value] : options) {
     if (!typed.contains(option)) words.push_back(fmt::format("{}={}", option, value));

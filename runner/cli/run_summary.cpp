@@ -6,6 +6,7 @@
 #include "core/policies/network_module.hpp"
 #include "runner/cli/return_decimals.hpp"
 #include "runner/config/module_tensors.hpp"
+#include "runner/loop/target_return.hpp"
 
 namespace prl {
 namespace {
@@ -38,6 +39,14 @@ std::string return_text(const TrainingResult& result) {
   if (episodes == 0) return "no episode has ended";
   const double mean = sum / static_cast<double>(episodes);
   return fmt::format("{} (last {} training episodes)", return_figure(mean), episodes);
+}
+
+std::string target_text(const RunConfiguration& c, const TrainingResult& result) {
+  if (const CurvePoint* const held = point_that_holds_target(c, result.curve)) {
+    return fmt::format("held after {} steps and {:.3f} s of training", held->steps, held->seconds);
+  }
+  return fmt::format("not reached by {} evaluations in a row, after {} steps and {:.3f} s of training",
+                     kEvaluationsInARow, result.warmup_steps + result.environment_steps, result.sum().total());
 }
 
 std::string network_text(const NetworkSpec& network) {
@@ -94,6 +103,9 @@ void print_summary(const RunConfiguration& configuration, const TrainingResult& 
   const std::string constants = c.network.module != nullptr ? names_of_constants(c.network.module->description()) : "";
   if (!constants.empty()) fmt::print("  constant    {}\n", constants);
   fmt::print("  return      {}\n", return_text(result));
+  if (const auto& target = c.evaluation.stop_at_return) {
+    fmt::print("  target      {} {}\n", *target, target_text(c, result));
+  }
   fmt::print("  throughput  {:.0f} steps/s, {:.0f} steps/s wall-clock\n", result.steps_per_second(),
              steps / (result.start_up_seconds + result.total_seconds));
   fmt::print("  seconds     collect {:.3f}, learn {:.3f}, evaluate {:.3f}, start-up {:.3f}\n", sum.collect, sum.learn,

@@ -14,6 +14,7 @@
 #include "runner/io/measured_progress.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/io/stored_module.hpp"
+#include "runner/loop/target_return.hpp"
 
 namespace prl {
 namespace {
@@ -100,6 +101,11 @@ Json options_json(const RunConfiguration& c) {
   options["checkpoint_every"] = c.checkpoint.every_rounds;
   options["record_points"] = c.record_points;
   options["autoreset"] = c.environment_options.autoreset;
+  options["log_info"] = fmt::format("{}", fmt::join(c.environment_options.info_keys, ","));
+  options["env_timeout"] = c.environment_options.timeout_seconds;
+  options["evaluation_instances"] = c.environment_options.evaluation_instances;
+  options["first_worker_index"] = c.environment_options.first_worker_index;
+  if (c.evaluation.stop_at_return) options["stop_at_return"] = *c.evaluation.stop_at_return;
   return options;
 }
 
@@ -234,7 +240,10 @@ void Checkpoint::hand_over_learner(RoundRunner& rounds) const {
 
 RunConfiguration going_on(RunConfiguration c) {
   if (!c.checkpoint.resume.empty()) c.checkpoint.resumed = std::make_shared<Checkpoint>(CheckpointUse::kResume, c);
-  if (c.checkpoint.resumed && c.checkpoint.resumed->parameters_only()) {
+  const bool has_own_learner = c.checkpoint.resumed && c.checkpoint.learner_from.empty();
+  if (has_own_learner && point_that_holds_target(c, c.checkpoint.resumed->reached().so_far.curve) != nullptr) {
+    c.warnings.emplace_back("the resumed run already holds its target: to train on, give a higher --stop-at-return");
+  } else if (c.checkpoint.resumed && c.checkpoint.resumed->parameters_only()) {
     c.warnings.emplace_back(
         "the checkpoint of a failed run holds only its parameters: the optimiser with its learning-rate schedule, any "
         "replay buffer and the episodes start anew");

@@ -17,6 +17,7 @@
 #include "runner/io/core_layout.hpp"
 #include "runner/io/gpu_record.hpp"
 #include "runner/io/placement.hpp"
+#include "runner/loop/target_return.hpp"
 #include "runner/process/mpi_job.hpp"
 
 namespace prl {
@@ -97,6 +98,13 @@ Json first_episode_json(double solved_return, const std::optional<FirstEpisodeAb
   return {{"return", solved_return},
           {"steps", first ? Json(first->steps) : Json(nullptr)},
           {"seconds", first ? Json(first->seconds) : Json(nullptr)}};
+}
+
+Json target_json(double target, const CurvePoint* held) {
+  return {{"return", target},
+          {"held", held != nullptr},
+          {"steps", held != nullptr ? Json(held->steps) : Json(nullptr)},
+          {"seconds", held != nullptr ? Json(held->seconds) : Json(nullptr)}};
 }
 
 Json module_json(const PythonModule& module, const ModeDescriptor& mode) {
@@ -316,6 +324,9 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
   }
   if (!result.divisions.empty()) json["divisions"] = divisions_json(result);
   if (c.solved_return) json["first_episode_above"] = first_episode_json(*c.solved_return, result.first_episode_above);
+  if (const std::optional<double>& target = c.evaluation.stop_at_return) {
+    json["target"] = target_json(*target, point_that_holds_target(c, result.curve));
+  }
   if (result.replay) json["replay"] = replay_json(*result.replay, result.sum().total());
   if (result.faults) json["faults"] = faults_json(*result.faults);
   json["curve"] = curve_json(result.curve);

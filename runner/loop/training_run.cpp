@@ -16,22 +16,11 @@
 #include "runner/loop/evaluation_threads.hpp"
 #include "runner/loop/run_evaluation.hpp"
 #include "runner/loop/run_statistics.hpp"
+#include "runner/loop/target_return.hpp"
 #include "runner/process/turns.hpp"
 
 namespace prl {
 namespace {
-
-// As `prl advise` and the studies count it.
-bool holds(const std::vector<CurvePoint>& curve, double target) {
-  constexpr int kInARow = 5;
-  int reached = 0;
-  for (auto point = curve.rbegin(); point != curve.rend() && reached < kInARow; ++point) {
-    if (!point->evaluation) continue;
-    if (!(point->evaluation->mean() >= target)) break;
-    ++reached;
-  }
-  return reached == kInARow;
-}
 
 // A program that launched the run can subtract its own reading of this clock.
 double unix_seconds() {
@@ -96,7 +85,9 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
     keep_if_finite(rounds_done + 1);
     evaluate_if_due(rounds_done - 1);  // the run may have been stopped during it
     bool workers_wait = rounds_done < c.warmup_rounds + c.rounds;
-    while (rounds_done < c.warmup_rounds + c.rounds_to_run() && !result.environment_failed) {
+    // The evaluations so far say nothing of parameters that were taken from another run.
+    bool holds_target = c.checkpoint.learner_from.empty() && point_that_holds_target(c, result.curve) != nullptr;
+    while (rounds_done < c.warmup_rounds + c.rounds_to_run() && !holds_target && !result.environment_failed) {
       const long round = rounds_done;
       if (turn_begins_at(round, c.warmup_rounds)) {
         if (round > start.rounds_done) rounds.pause();
@@ -115,8 +106,7 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
       limit_curve(result, c.record_points);
       statistics.refresh();
       listener(++rounds_done, result);
-      const std::optional<double>& target = c.evaluation.stop_at_return;
-      if (target && c.evaluates_after(round) && holds(result.curve, *target)) break;
+      holds_target = c.evaluates_after(round) && point_that_holds_target(c, result.curve) != nullptr;
     }
     const auto cut_short = [&] { return stop.load() || result.environment_failed || result.diverged_round > 0; };
     if (!cut_short()) {

@@ -58,6 +58,7 @@ TabularResult measured_from(const Json& json) {
   const TabularPoint last = result.curve.empty() ? TabularPoint{} : result.curve.back();
   result.steps = json.value("steps", last.steps);
   result.seconds = json.value("seconds", last.seconds);
+  result.reached = json.value("reached", true);  // without the key, the last error alone decides
   result.look_seconds = json.at("look_seconds").get<double>();
   result.total_seconds = json.at("total_seconds").get<double>();
   result.updates = json.at("updates").get<std::uint64_t>();
@@ -82,6 +83,8 @@ void write_after(const TabularParts& parts, std::uint64_t steps, double seconds,
                   {"checkpoint_every", c.checkpoint.every_looks}});
   Json measured = measured_json(parts.result);
   measured.update({{"steps", steps}, {"seconds", seconds}});
+  // A signal brings an evaluation that the uncut run does not have, so that one must not end the run.
+  measured["reached"] = parts.result.reached && !parts.stop.load();
   write_checkpoint(c.checkpoint.file,
                    {{"settings", defining_settings(c)},
                     {"options", options},
@@ -109,6 +112,8 @@ void save_shared_table(const TabularParts& parts, const std::function<void(RunSt
 TabularCheckpoint::TabularCheckpoint(const TabularConfiguration& c) : file_("--resume", c.checkpoint.resume) {
   file_.check_settings(defining_settings(c), [](const std::string&) { return false; });
   file_.read_header([this](const Json& header) { reached_ = measured_from(header.at("measured")); });
+  const bool near_enough = !reached_.curve.empty() && reached_.curve.back().error <= c.stop_at_error;
+  reached_.reached = reached_.reached && c.stop_at_error > 0.0 && near_enough;
   if (reached_.steps > c.steps) {
     throw UsageError(
         fmt::format("{} has {} steps, and --steps is {}: give more", file_.source(), reached_.steps, c.steps));
@@ -135,6 +140,11 @@ void save_checkpoint(const TabularParts& parts, const RunState& state) {
 }
 
 void save_last_checkpoint(const TabularParts& parts, const RunState& state) {
+  const TabularCheckpointSetting& setting = parts.configuration.checkpoint;
+  if (setting.resumed && setting.resumed->reached().reached) {
+    parts.result.output_errors.attempt([&] { setting.resumed->copy_to(setting.file); });
+    return;
+  }
   const double seconds = reached_before(parts.configuration).seconds + parts.result.seconds;
   parts.result.output_errors.attempt([&] { write_after(parts, parts.result.steps, seconds, state); });
 }

@@ -22,6 +22,7 @@ class TabularCheckpoint {
 
   // Curve, seconds and counts until then.
   const TabularResult& reached() const { return reached_; }
+  void copy_to(const std::filesystem::path& path) const { file_.copy_to(path); }
   void restore(const RunState& state) const { file_.restore(state); }
 
  private:

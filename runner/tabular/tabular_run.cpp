@@ -198,7 +198,10 @@ TabularResult run_here(const TabularConfiguration& c, const std::atomic<bool>& s
   TableStorage storage(table.pairs(), c.workers, mode.batch);
   TableLooker looker(c, listener, storage.q, result);
   result.start_up_seconds = monotonic_seconds() - begin;
-  const TabularParts parts{c, table, pool, stop, storage, looker, result, session};
+  TabularConfiguration to_run = c;
+  // A solved run makes no more steps. Each asynchronous worker would fill up its own share of the total.
+  if (result.reached) to_run.steps = mode.asynchronous ? 0 : result.steps;
+  const TabularParts parts{to_run, table, pool, stop, storage, looker, result, session};
   if (!mode.local_parameters) restore_shared_table(parts);
   run_experience(parts, mode);
   if (!looks) return result;

@@ -59,9 +59,11 @@ bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& 
   clock_.start();
   outcome.seconds.collect = rounds_of_a_turn() > 0 ? pause_charge_.charge_in_full() : 0.0;
   counts_->begin_round(outcome);
-  open_until(segments_open_in(configuration_, round_, first_round_));
+  // Workers that are only being dismissed must not move the parameters that the run has ended with.
+  const bool dismissing = stop.load();
+  if (!dismissing) open_until(segments_open_in(configuration_, round_, first_round_));
   for (int taken = 0; taken < configuration_.workers;) {
-    if (count_report(outcome)) {
+    if (!dismissing && count_report(outcome)) {
       ++taken;
     } else if (stop.load() || failed()) {
       // The other workers leave, so that the parameters stay as they are.

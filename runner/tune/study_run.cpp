@@ -51,7 +51,10 @@ void take_record(const Study& study, const StudyFolder& folder, TrialResult& res
     result.steps = steps_of(record) - result.steps_before;
     // A member of a population is judged by what it has become; what it was before may be another's.
     const bool by_stage = goes_on && study.plan.kind == SearchKind::kPopulation;
-    result.objective = objective_of(record, study.objective, by_stage ? rounds_before(study.plan, trial) : 0);
+    // One that held its target in an earlier stage has trained no more, and keeps its last evaluation.
+    const long rounds = record.at("counts").at("rounds").get<long>();
+    const long ignored_rounds = by_stage ? std::min(rounds_before(study.plan, trial), rounds - 1) : 0;
+    result.objective = objective_of(record, study.objective, ignored_rounds);
     if (!result.objective || !std::isfinite(*result.objective)) result.error = "its record has no evaluation";
   } catch (const Json::exception&) {
     result.error = fmt::format("its record {} cannot be read", path.filename().string());

@@ -316,3 +316,10 @@ def test_members_whose_checkpoints_differ_in_form_take_over_policies(tmp_path: P
 def test_members_take_over_from_one_that_has_ended_whatever_its_warm_up(tmp_path: Path) -> None:
     study_file(tmp_path, "rounds = 4\nfirst_rounds = 2", train="warmup_rounds = 2\n")
     assert tune(tmp_path, "pbt", 4)["counts"]["failed"] == 0
+
+
+@pytest.mark.parametrize("search", ["asha", "pbt"])
+def test_a_trial_that_holds_its_target_does_not_fail_in_later_stages(tmp_path: Path, search: str) -> None:
+    study_file(tmp_path, study="rounds = 72\nfirst_rounds = 24", train="stop_at_return = 1\n")
+    tune(tmp_path, search, 4)
+    assert "no evaluation" not in (tmp_path / "found" / "study.json").read_text()
