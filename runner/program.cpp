@@ -253,6 +253,7 @@ int run(std::vector<std::string> arguments) {
     // The parser has seen it under another name, and the run says what this spelling means.
     if (word.starts_with("--target_entropy")) line.train_options.given.insert("--target_entropy");
   }
+  if (line.train->parsed() && place.empty()) line.train_options.written = written_names(arguments);
   line.train_options.base.spawn.place = place;
   handle_interrupts();
   if (profiles && tabular) throw UsageError("a table has no steps to profile: give an algorithm with a network");

@@ -12,7 +12,20 @@ _OWN_NAMES = {one.name: one.same for one in KEYWORDS if one.same not in ("", one
 # Stable-Baselines3's name of each setting that means the same there.
 SB3_NAMES = {ours: theirs for theirs, ours in reversed(_OWN_NAMES.items()) if ours not in ("algorithm", "tensorboard")}
 _OWN_NAMES["lr"] = "learning_rate"
-_OWN_NAMES |= {"num_envs": "n_envs", "num_steps": "n_steps", "update_epochs": "epochs"}  # CleanRL's names
+# CleanRL's names.
+_OWN_NAMES |= {
+    "env_id": "env",
+    "num_envs": "n_envs",
+    "num_steps": "n_steps",
+    "update_epochs": "epochs",
+    "clip_coef": "clip",
+    "clip_vloss": "clip_value",
+    "anneal_lr": "anneal_learning_rate",
+    "norm_adv": "normalise_advantages",
+    "start_e": "epsilon_start",
+    "end_e": "epsilon_end",
+    "target_network_frequency": "target_update_interval",
+}
 
 
 def name_of(word: str) -> str:

@@ -4,6 +4,7 @@
 #include <map>
 #include <span>
 
+#include "runner/cli/cleanrl_options.hpp"
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/resumed_options.hpp"
 #include "runner/config/config_file.hpp"
@@ -89,7 +90,7 @@ bool asks_for_table(const Words& arguments) {
 }
 
 Words from_all_sources(const Words& arguments, const Words& known) {
-  const Words typed = with_known_names(arguments, known);
+  const Words typed = with_known_names(with_values_of_switches(arguments), known);
   Words words = {typed.front()};
   for (const auto& [name, value] : options_in(typed)) {
     if (name == "--config" && !value.empty()) append_source(words, options_from_toml(value, known));
@@ -101,6 +102,16 @@ Words from_all_sources(const Words& arguments, const Words& known) {
     words.insert(words.begin() + 1, resumed.begin(), resumed.end());
   });
   return with_empty_values(words);
+}
+
+std::set<std::string> written_names(const Words& arguments) {
+  std::set<std::string> names;
+  for (const auto& [name, value] : options_in(with_known_names(with_values_of_switches(arguments), {"--config"}))) {
+    names.insert(plain_words(name));
+    if (name != "--config" || value.empty()) continue;
+    for (const std::string& key : keys_of_toml(value)) names.insert("--" + plain_words(key));
+  }
+  return names;
 }
 
 }  // namespace prl

@@ -1,6 +1,7 @@
 // Joins the sources of a command's options. The command line overrides --config files, which override a checkpoint.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -12,5 +13,9 @@ bool asks_for_table(const std::vector<std::string>& arguments);
 // The command's name and the options of all sources, spelt as in `known`. Throws UsageError.
 std::vector<std::string> from_all_sources(const std::vector<std::string>& arguments,
                                           const std::vector<std::string>& known);
+
+// The options of the command line and its --config files under the names that the user chose, in lower case and with
+// hyphens. They tell --vf-coef from --value-coefficient, which are one option to the parser. Throws UsageError.
+std::set<std::string> written_names(const std::vector<std::string>& arguments);
 
 }  // namespace prl

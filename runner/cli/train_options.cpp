@@ -18,12 +18,14 @@
 #include "runner/cli/network_options.hpp"
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
+#include "runner/cli/preset_warnings.hpp"
 #include "runner/cli/shared_options.hpp"
 #include "runner/config/keyword_arguments.hpp"
 #include "runner/config/sb3_keywords.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/io/trained_space.hpp"
+#include "runner/loop/target_return.hpp"
 #include "runner/process/mpi_job.hpp"
 
 namespace prl {
@@ -182,16 +184,18 @@ void give_each_worker_an_environment(RunConfiguration& c) {
       c.workers));
 }
 
-// Job scripts often set this variable to all of the job's cores, and every worker's Python inherits it.
+// Job scripts often set these variables to all of the job's cores, and every worker's Python inherits them.
 void warn_of_thread_pools(RunConfiguration& c) {
-  const char* const variable = std::getenv("OMP_NUM_THREADS");
-  if (variable == nullptr || c.workers <= 1 || !is_python_environment(c.environment)) return;
-  const long threads = std::strtol(variable, nullptr, 10);
-  if (threads <= 1 || threads <= cores_of_job(usable_cores()) / c.workers) return;
-  c.warnings.push_back(
-      fmt::format("OMP_NUM_THREADS lets the Python of each of the {} workers start {} threads, which would compete for "
-                  "the cores: unset it",
-                  c.workers, threads));
+  if (c.workers <= 1 || !is_python_environment(c.environment)) return;
+  for (const char* name : {"OMP_NUM_THREADS", "OPENBLAS_NUM_THREADS", "GOTO_NUM_THREADS", "MKL_NUM_THREADS"}) {
+    const char* const value = std::getenv(name);
+    const long threads = value != nullptr ? std::strtol(value, nullptr, 10) : 1;
+    if (threads <= 1 || threads <= cores_of_job(usable_cores()) / c.workers) continue;
+    c.warnings.push_back(
+        fmt::format("{} lets the Python of each of the {} workers start {} threads, which would compete for the cores: "
+                    "unset it",
+                    name, c.workers, threads));
+  }
 }
 
 // Sets the steps of a round and the number of rounds.
@@ -297,6 +301,7 @@ void add_train_options(CLI::App& command, TrainOptions& options) {
   add_mode_options(command, options);
   add_rule_options(command, options.settings);
   add_sb3_options(command, options.sb3);
+  add_cleanrl_options(command, options.cleanrl);
   add_output_options(command, options);
   add_shared_options(command, options, options.base.seed, options.base.merge_rate);
   accept_usual_spellings(command);
@@ -348,14 +353,13 @@ RunConfiguration configure(const TrainOptions& typed) {
     c.preset = "symbols";
   }
   RulePreset preset = known_preset(options.algorithm, c.preset, info);
-  if (!preset.caveat.empty() && (!c.preset.empty() || preset.name == "zoo")) {
-    c.warnings.push_back(fmt::format("--preset {} on {}: {}", preset.name, c.environment, preset.caveat));
-  }
+  std::ranges::copy(preset_warnings(preset, !c.preset.empty(), options, info), std::back_inserter(c.warnings));
   c.preset = preset.name;
   c.network = preset.network = info.fitted(preset.network);
   c.network.device = c.device == Device::kCuda && c.gpu_kernels == GpuKernels::kHost ? Device::kEmulated : c.device;
   // With --collect gpu, --device only chooses the GPU.
   if (c.collect == CollectMode::kGpu) c.network.device = Device::kCpu;
+  translate_train_frequency(options);
   translate_sb3_options(preset, options, c.warnings);
   if (options.given.contains("--envs")) {
     c.environments = options.base.environments;
@@ -377,6 +381,7 @@ RunConfiguration configure(const TrainOptions& typed) {
   const bool own_cpu_policy = c.network.module == nullptr && (!info.image || c.network.device == Device::kCpu);
   c.evaluation.shared = own_cpu_policy && !options.given.contains("--evaluation-threads");
   set_length(options, preset, info, c);
+  apply_cleanrl_options(preset, options, c);
   const ModeDescriptor mode = mode_of(c);
   c.learner_threads = mode.learner_threads;
   c.shards = options.shards.value_or(mode.default_shards);
@@ -388,6 +393,7 @@ RunConfiguration configure(const TrainOptions& typed) {
   validate(c);
   if (c.auto_workers) allow_most_threads(c);
   warn_of_thread_pools(c);
+  warn_of_too_few_evaluations(c);
   c.checkpoint.stop_after_all = c.warmup_rounds + c.rounds_to_run();
   return c;
 }

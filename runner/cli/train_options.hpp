@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "envs/registry.hpp"
+#include "runner/cli/cleanrl_options.hpp"
 #include "runner/cli/progress.hpp"
 #include "runner/cli/rule_options.hpp"
 #include "runner/cli/sb3_options.hpp"
@@ -48,6 +49,8 @@ struct TrainOptions {
   ProgressStyle progress = ProgressStyle::kAuto;
   std::set<std::string> given;  // options that were; presets and shorthands choose the others
   std::vector<std::string> parsed_words = {};  // the command line with the options of --config and --resume
+  std::set<std::string> written = {};          // the names that the user chose for options (option_sources.hpp)
+  CleanRlOptions cleanrl = {};
 };
 
 // Of all environments together; of whole episodes, the most that they can take.

@@ -88,4 +88,10 @@ std::string text_from_toml(const std::filesystem::path& path, const std::string&
   return "";
 }
 
+std::vector<std::string> keys_of_toml(const std::filesystem::path& path) {
+  std::vector<std::string> keys;
+  for (const auto& [key, node] : read_toml(path, kWanted)) keys.emplace_back(key.str());
+  return keys;
+}
+
 }  // namespace prl

@@ -18,4 +18,7 @@ std::vector<std::string> options_from_toml(const std::filesystem::path& path, co
 // Throws UsageError for files that cannot be read or are no TOML.
 std::string text_from_toml(const std::filesystem::path& path, const std::string& setting);
 
+// The file's keys as they are written. Throws UsageError for files that cannot be read or are no TOML.
+std::vector<std::string> keys_of_toml(const std::filesystem::path& path);
+
 }  // namespace prl

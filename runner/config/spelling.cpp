@@ -33,7 +33,10 @@ std::string folded(std::string_view word) {
                                                 {"synchronous", "lockstep"},     {"async", "freerunning"},
                                                 {"asynchronous", "freerunning"}, {"ppolstm", "recurrentppo"}};
     // CleanRL's option names are accepted too.
-    forms.insert({{"numenvs", "nenvs"}, {"numsteps", "nsteps"}, {"updateepochs", "epochs"}});
+    forms.insert({{"numenvs", "nenvs"}, {"numsteps", "nsteps"}, {"updateepochs", "epochs"}, {"envid", "env"}});
+    forms.insert({{"clipcoef", "clip"}, {"clipvloss", "clipvalue"}, {"anneallr", "anneallearningrate"}});
+    forms.insert({{"normadv", "normaliseadvantages"}, {"starte", "epsilonstart"}, {"ende", "epsilonend"}});
+    forms.emplace("targetnetworkfrequency", "targetupdateinterval");
     for (const Sb3Keyword& keyword : sb3_keywords()) {
       if (!keyword.same.empty()) forms.emplace(without_separators(keyword.name), without_separators(keyword.same));
     }

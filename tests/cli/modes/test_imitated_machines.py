@@ -44,10 +44,11 @@ def test_plans_obey_a_memory_limit(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize(("name", "threads", "warns"), [("gym:", 4, True), ("gym:", 2, False), ("", 4, False)])
-def test_python_threads_that_outnumber_the_cores_get_a_warning(tmp_path, name, threads, warns):
-    variables = imitated(0, 4) | {"OMP_NUM_THREADS": str(threads)}
+@pytest.mark.parametrize("variable", ["OMP_NUM_THREADS", "OPENBLAS_NUM_THREADS"])
+def test_python_threads_that_outnumber_the_cores_get_a_warning(tmp_path, variable, name, threads, warns):
+    variables = imitated(0, 4) | {variable: str(threads)}
     record = train(tmp_path, f"--env {name}CartPole-v1 --rounds 1 --collect threads --workers 2", environment=variables)
-    assert any("OMP_NUM_THREADS" in warning for warning in record["warnings"]) == warns
+    assert any(variable in warning for warning in record["warnings"]) == warns
 
 
 def test_the_distance_of_cores_that_never_run_together_is_left_out(tmp_path):

@@ -1,0 +1,149 @@
+#include "runner/cli/cleanrl_options.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include "runner/cli/add_option.hpp"
+#include "runner/cli/train_options.hpp"
+#include "runner/config/validation_parts.hpp"
+
+namespace prl {
+namespace {
+
+struct LeftOutOption {
+  const char* name;
+  const char* counterpart;
+};
+
+constexpr std::array kLeftOutOptions = {
+    LeftOutOption{"--cuda", "prl learns on a GPU only with --device cuda"},
+    LeftOutOption{"--torch-deterministic", "synchronous runs on the CPU always repeat"},
+    LeftOutOption{"--exp-name", "--record FILE and --tensorboard DIR name a run's files"},
+    LeftOutOption{"--track", "--tensorboard DIR logs a run"},
+    LeftOutOption{"--wandb-project-name", "--tensorboard DIR logs a run"},
+    LeftOutOption{"--wandb-entity", "--tensorboard DIR logs a run"},
+    LeftOutOption{"--capture-video", "prl records no videos"},
+    LeftOutOption{"--save-model", "--save-policy FILE saves the policy"},
+    LeftOutOption{"--upload-model", "prl uploads nothing"},
+    LeftOutOption{"--hf-entity", "prl uploads nothing"}};
+
+void warn_of_left_out_options(const CleanRlOptions& options, RunConfiguration& c) {
+  const std::set<std::string> off = {"false", "f", "no", "n", "off", "0"};
+  for (const auto& [name, counterpart] : kLeftOutOptions) {
+    const auto found = options.left_out.find(name);
+    if (found == options.left_out.end()) continue;
+    const std::optional<std::string>& value = found->second;
+    if (!value || off.contains(plain_words(*value))) continue;
+    c.warnings.push_back(fmt::format("CleanRL's {} is left out: {}", name, counterpart));
+  }
+}
+
+void set_number_of_minibatches(int count, const TrainOptions& options, RunConfiguration& c) {
+  auto* const ppo = std::get_if<PpoSetting>(&c.rule);
+  if (ppo == nullptr) throw UsageError(fmt::format("--num-minibatches is no setting of {}: omit it", c.algorithm()));
+  require(count >= 1 && count <= c.steps_per_round,
+          fmt::format("--num-minibatches is {}: give a whole number from 1 to the {} steps of a round", count,
+                      c.steps_per_round));
+  const int size = c.steps_per_round / count;
+  if (options.given.contains("--minibatch") || options.sb3.batch_size) {
+    if (ppo->minibatch == size) return;
+    c.warnings.push_back(fmt::format("--minibatch {} overrides --num-minibatches", ppo->minibatch));
+    return;
+  }
+  ppo->minibatch = size;
+  if (c.steps_per_round % size == 0) return;
+  c.warnings.push_back(
+      fmt::format("--num-minibatches {} does not divide the {} steps of a round: CleanRL adds a short minibatch, and "
+                  "prl makes as many updates on minibatches of equal size",
+                  count, c.steps_per_round));
+}
+
+void warn_of_ppo_differences(const RulePreset& preset, const TrainOptions& options, RunConfiguration& c) {
+  const auto& ppo = std::get<PpoSetting>(c.rule);
+  const int their_minibatches = preset.steps_per_round / std::get<PpoSetting>(preset.setting).minibatch;
+  const bool resized = (options.sb3.n_envs || options.sb3.n_steps) && c.steps_per_round != preset.steps_per_round;
+  const bool divided =
+      options.given.contains("--minibatch") || options.sb3.batch_size || options.cleanrl.num_minibatches;
+  if (resized && !divided) {
+    c.warnings.push_back(
+        fmt::format("prl keeps minibatches of {0} samples when --num-envs or --num-steps change a round, whereas "
+                    "CleanRL keeps {1} minibatches: for CleanRL's updates give --num-minibatches {1}",
+                    ppo.minibatch, their_minibatches));
+  }
+  const float weight = ppo.loss.value_coefficient;
+  if (options.written.contains("--vf-coef") && !options.written.contains("--value-coefficient") && weight > 0.0F) {
+    c.warnings.push_back(
+        fmt::format("--vf-coef {} weighs the whole squared error, as in Stable-Baselines3, whereas CleanRL halves that "
+                    "error: for CleanRL's loss give --value-coefficient {} instead",
+                    weight, weight / 2));
+  }
+  const long their_rounds = options.steps.value_or(c.steps()) / c.steps_per_round;
+  if (options.written.contains("--total-timesteps") && their_rounds > 0 && their_rounds < c.rounds) {
+    c.warnings.push_back(
+        fmt::format("prl rounds --total-timesteps up to {} rounds, whereas CleanRL rounds down: for CleanRL's updates "
+                    "give --rounds {} instead",
+                    c.rounds, their_rounds));
+  }
+}
+
+void warn_of_dqn_differences(const TrainOptions& options, RunConfiguration& c) {
+  const ExplorationSetting exploration = std::get<DqnSetting>(c.rule).exploration;
+  if (options.given.contains("--epsilon-steps") || options.sb3.exploration_fraction) return;
+  const long half = options.steps.value_or(c.steps()) / 2;
+  if (exploration.kind != Exploration::kScheduled || exploration.decay_steps == half) return;
+  c.warnings.push_back(
+      fmt::format("epsilon falls over {} steps, whereas in CleanRL it falls over half of the run, which is {} steps: "
+                  "for CleanRL's schedule give --exploration-fraction 0.5",
+                  exploration.decay_steps, half));
+}
+
+}  // namespace
+
+void add_cleanrl_options(CLI::App& command, CleanRlOptions& options) {
+  command.option_defaults()->group("As in CleanRL (also --env-id, --num-envs, --clip-coef, --anneal-lr and others)");
+  add_value(command, "--num-minibatches", options.num_minibatches, "N", "minibatches in each epoch (ppo)");
+  add_value(command, "--train-frequency", options.train_frequency, "N", "steps of each environment per update (dqn)");
+  command.option_defaults()->group("Of CleanRL, and left out with a warning unless they are false");
+  for (const auto& [name, counterpart] : kLeftOutOptions) {
+    add_value(command, name, options.left_out[name], "VALUE", counterpart);
+  }
+}
+
+std::vector<std::string> with_values_of_switches(std::vector<std::string> words) {
+  const std::set<std::string> switches = {"--anneal-lr",           "--norm-adv",   "--clip-vloss",
+                                          "--torch-deterministic", "--cuda",       "--track",
+                                          "--capture-video",       "--save-model", "--upload-model"};
+  const std::string negation = "--no-";
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::string word = plain_words(words[i]);
+    const bool negated = word.starts_with(negation);
+    const std::string name = negated ? "--" + word.substr(negation.size()) : word;
+    const bool has_value = i + 1 < words.size() && !words[i + 1].starts_with("--");
+    if (switches.contains(name) && !has_value) words[i] = name + (negated ? "=false" : "=true");
+  }
+  return words;
+}
+
+void translate_train_frequency(TrainOptions& options) {
+  if (!options.cleanrl.train_frequency) return;
+  const int steps = *options.cleanrl.train_frequency;
+  require(options.algorithm == "dqn", fmt::format("--train-frequency is no setting of {}: omit it", options.algorithm));
+  require(steps >= 1, fmt::format("--train-frequency is {}: give a whole number of at least 1", steps));
+  require(!options.sb3.train_freq && !options.sb3.gradient_steps,
+          "--train-frequency sets both --train-freq and --gradient-steps: give it or them");
+  options.sb3.train_freq = steps;
+  options.sb3.gradient_steps = 1;
+}
+
+void apply_cleanrl_options(const RulePreset& preset, const TrainOptions& options, RunConfiguration& configuration) {
+  warn_of_left_out_options(options.cleanrl, configuration);
+  if (const auto& count = options.cleanrl.num_minibatches) set_number_of_minibatches(*count, options, configuration);
+  if (preset.name != "cleanrl") return;
+  if (std::holds_alternative<PpoSetting>(preset.setting)) warn_of_ppo_differences(preset, options, configuration);
+  if (std::holds_alternative<DqnSetting>(preset.setting)) warn_of_dqn_differences(options, configuration);
+}
+
+}  // namespace prl
