@@ -7,6 +7,7 @@
 #include "algorithms/descriptor.hpp"
 #include "algorithms/normalisation/learner_wrappers.hpp"
 #include "algorithms/presets/atari.hpp"
+#include "algorithms/presets/benchmark.hpp"
 #include "algorithms/presets/cleanrl.hpp"
 #include "algorithms/presets/solve.hpp"
 #include "algorithms/presets/stable.hpp"
@@ -110,6 +111,7 @@ std::vector<RulePreset> presets_of(std::string_view rule, std::string_view envir
     if (descriptor_of(defaults).capabilities.images) presets.push_back(with_nature_cnn(*library));
   }
   if (const auto solving = solve_preset(defaults, environment, actions)) presets.push_back(*solving);
+  if (const auto timed = benchmark_preset(defaults, environment, actions)) presets.push_back(*timed);
   return presets;
 }
 

@@ -1,0 +1,46 @@
+#include "algorithms/presets/benchmark.hpp"
+
+#include "algorithms/presets/solve.hpp"
+
+namespace prl {
+namespace {
+
+// With more environments and less noise, fewer seeds settle on a slow gait.
+void set_ppo_for_half_cheetah(RulePreset& preset) {
+  preset.environments = 64;
+  preset.network.initial_log_std = -1.2F;
+}
+
+// With fewer random steps and a lower discount, three of ten seeds settled on a slow gait.
+void set_sac_for_half_cheetah(RulePreset& preset, SacSetting& setting, std::string_view environment) {
+  setting.learning_rate = 2e-3F;
+  setting.anneal_learning_rate = true;
+  setting.gamma = 0.985F;
+  setting.tau = 0.02F;
+  setting.temperature = 0.2F;
+  setting.learning_starts = 8192;
+  if (environment.starts_with("HalfCheetah-")) {
+    preset.stagger_resets = true;
+    preset.caveat = {};
+  } else {
+    preset.caveat = "it has no settings for this environment and uses those of HalfCheetah-v5";
+  }
+}
+
+}  // namespace
+
+std::optional<RulePreset> benchmark_preset(const RuleSetting& algorithm, std::string_view environment,
+                                           ActionKind actions) {
+  std::optional<RulePreset> preset = solve_preset(algorithm, environment, actions);
+  if (!preset) return std::nullopt;
+  preset->name = "benchmark";
+  preset->description = "the stopwatch's trainings: PPO on HalfCheetah or LunarLander, and SAC on HalfCheetah";
+  if (auto* const sac = std::get_if<SacSetting>(&preset->setting)) {
+    set_sac_for_half_cheetah(*preset, *sac, environment);
+  } else if (actions == ActionKind::kContinuous) {
+    set_ppo_for_half_cheetah(*preset);
+  }
+  return preset;
+}
+
+}  // namespace prl
