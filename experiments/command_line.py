@@ -15,6 +15,7 @@ from experiments.command.cell import has_workers
 from experiments.command.request import CommandRequest
 from experiments.machine.build import describe_build
 from experiments.machine.hosts import Host, find_hosts
+from experiments.planning.configuration import STOPWATCH
 from experiments.planning.profile import load_profile, profile_names
 from experiments.planning.quick import QUICK, measuring_seconds, studies_of_profile
 from experiments.planning.runner_check import checked, with_default_options
@@ -175,9 +176,18 @@ def _suite_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ...]
         uses_defaults = study.standard and not all(cell.seconds for cell in study.cells)
         if uses_defaults:
             studies[index] = with_default_options(study, task.profile, task.build)
-        if uses_defaults or (options.dry_run and study.name in only):
+        if uses_defaults or (options.dry_run and study.name in only) or _may_be_refused(study, task, only):
             studies[index] = checked(studies[index], task.profile, task.build, task.records)
     return replace(task, studies=tuple(studies), only=only)
+
+
+def _may_be_refused(study: Study, task: Task, only: tuple[str, ...]) -> bool:
+    """Whether this call runs a stopwatch with more than two workers. Its presets have sizes that not all counts fit."""
+    if only:
+        is_chosen = study.name in {name.partition(".")[0] for name in only}
+    else:
+        is_chosen = task.profile.name not in study.on_request_in
+    return is_chosen and any(STOPWATCH in cell.shows and cell.workers > 2 for cell in study.cells_on(task.build))
 
 
 def _running_seconds(budget_seconds: float) -> float:

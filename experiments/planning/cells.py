@@ -19,7 +19,7 @@ REPLICATES = 6
 _TAKEN_AS_GIVEN = (
     *("unavailable", "near_cores", "kind", "when_oversubscribed", "needs_cores", "first_seed", "shared_launch"),
     *("headline_replicates", "warm", "control", "scaling", "target_return", "tuning_seeds", "only_with_gpu"),
-    "turn_rounds",
+    *("turn_rounds", "most_workers", "workers_divide"),
 )
 # These values are checked here, since the runner's matrix would only drop a misspelt mode from the plan.
 # Study files are also read where no program is built, so a test checks that they have all of `prl list`.
@@ -68,10 +68,10 @@ def _check_stopwatch(group: Table, keys: Table) -> None:
         raise ValueError("a stopwatch is for a whole group, and has its own tables: omit the other values of 'shows'")
     if "target_return" not in keys:
         raise ValueError("a stopwatch runs until a target is held: give target_return")
-    if not keys.get("timed", "seconds" not in keys) or keys.keys() & {"turn_rounds", "shared_launch", "warm"}:
-        raise ValueError(
-            "a stopwatch times whole launches: give timed = true, without turn_rounds, shared_launch, warm"
-        )
+    if not keys.get("timed", "seconds" not in keys) or keys.keys() & {"shared_launch", "warm"}:
+        raise ValueError("a stopwatch times whole launches: give timed = true, without shared_launch and warm")
+    if "turn_rounds" in keys and "seed" not in group.get("options", {}):
+        raise ValueError("with turn_rounds, a stopwatch times one seed in every row: give the group the option seed")
 
 
 def _configuration(prefix: str, name: str, group: str, content: Table) -> Configuration:
@@ -92,6 +92,8 @@ def _configuration(prefix: str, name: str, group: str, content: Table) -> Config
         _check_stopwatch(content, keys)
         if not program:
             options = _stopped_at_target(options, keys["target_return"])
+    if len(counting := sorted(keys.keys() & {"worker_counts", "most_workers", "workers_divide"})) > 1:
+        raise ValueError(f"{' and '.join(counting)} each set the values of {{workers}}: give only one")
     hosts = keys.get("hosts", 1)
     if program or options.get("collect") != "mpi" or options.get("spawn-actors") == "true":
         if overridden.get("hosts", 1) != 1:
@@ -175,7 +177,8 @@ def check_placeholders(cell: Configuration, amounts: Iterable[str]) -> None:
 def check_design(cells: Sequence[Configuration]) -> None:
     """Raises ValueError where the standard page would describe the runs as something that they are not."""
     for cell in cells:
-        if cell.option("seed").isdecimal() and cell.shows_learning and cell.replicates != 1:
+        compares_seeds = cell.shows_learning and not cell.times_whole_runs
+        if cell.option("seed").isdecimal() and compares_seeds and cell.replicates != 1:
             raise ValueError(f"{place_of(cell)}: with the option 'seed' all replicates are one run: use first_seed")
         sizes = {other.option("envs") + other.option("n-envs") for other in cells if other.group == cell.group}
         if cell.scaling == "weak" and len(sizes) == 1 and "workers}" not in min(sizes) and not cell.program:

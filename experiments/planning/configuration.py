@@ -12,6 +12,7 @@ from typing import Any
 from experiments.costs.calibration import StepCosts
 from experiments.machine.build import Build
 from experiments.machine.software import missing_software
+from experiments.planning.worker_counts import one_for_each_core, two_and_largest_divisor, worker_counts
 from prl.records import COMMAND
 
 Amounts = Mapping[str, Any]
@@ -88,6 +89,18 @@ class Configuration:
     tuning_seeds: int = 0  # seeds for each learning rate that --tune-learning-rates tries
     only_with_gpu: bool = False  # a machine without a GPU has no such configuration, not even as one that was not run
     turn_rounds: int = 0  # the rounds of a turn, if the runs of its group stay alive and take turns
+    most_workers: int = 0  # {workers} in its name has one value, which is the number of cores up to this limit
+    workers_divide: int = 0  # {workers} in its name is 2, and the largest divisor of this number that fits the cores
+
+    def counts_on(self, cores: int) -> list[int]:
+        """The values of {workers} in its name, on a machine with so many physical cores."""
+        if self.worker_counts:
+            return list(self.worker_counts)
+        if self.most_workers:
+            return one_for_each_core(cores, self.most_workers)
+        if self.workers_divide:
+            return two_and_largest_divisor(cores, self.workers_divide)
+        return worker_counts(cores)
 
     def option(self, name: str, default: str = "") -> str:
         return dict(self.options).get(name, default)
@@ -104,6 +117,11 @@ class Configuration:
     @property
     def shows_learning(self) -> bool:
         return "convergence" in self.shows or STOPWATCH in self.shows
+
+    @property
+    def times_whole_runs(self) -> bool:
+        """Whether it trains one seed to the target, in turns with the other rows of its group."""
+        return STOPWATCH in self.shows and self.turn_rounds > 0
 
     @property
     def ranks(self) -> int:

@@ -113,7 +113,7 @@ class Study:
         for cell in self.cells:
             if cell.only_with_gpu and not build.gpus:
                 continue
-            counts = cell.worker_counts or worker_counts(self._cores_for(cell, build))
+            counts = cell.counts_on(self._cores_for(cell, build))
             for workers in counts if "{workers}" in cell.name else [1]:
                 values = {**sweep_sizes(most_cores), "workers": workers, "all_cores": build.physical_cores}
                 values["one_worker_less"] = max(1, workers - 1)

@@ -63,6 +63,7 @@ CELL_KEYS = {
     "program": _TEXTS,
     "hosts": _either(_POSITIVE, _Kind('"all"', lambda value: value == "all")),
     "worker_counts": _list_of(_POSITIVE, "a list of whole numbers from 1"),
+    **dict.fromkeys(("most_workers", "workers_divide"), _POSITIVE),
     # The key near_cores has no effect, and is accepted for released study files.
     **dict.fromkeys(("near_cores", "only_with_gpu"), _FLAG),
     **dict.fromkeys(("when_oversubscribed", "headline_replicates", "tuning_seeds"), _COUNT),
