@@ -5,7 +5,7 @@
     python -m experiments.reproduce --env NAME [OPTIONS OF prl train]
     python -m experiments.reproduce --command 'PROGRAM ... {workers} {seed}'
 
-Exit status: 0, 1 if a planned run failed (its row reads 'not run') or a quick run ended with other parameters than
+Exit status: 0, 1 if a planned run failed (its row reads 'not run') or a run ended with other parameters than
 expected, 2 on bad input, 130 after Ctrl-C.
 """
 
@@ -263,7 +263,7 @@ def execute(
             execution.run_stages(first, due, progress)
         if task.optimum_due():
             run_optimum(task, execution, progress)
-        if show_headline and tables_are_due and later:
+        if show_headline and tables_are_due and later and not task.is_quick:
             write_plan()
             progress.close()
             show_headline(task)
@@ -376,6 +376,7 @@ def _finish_quick(task: Task, failures: dict[str, str]) -> int:
 def main(arguments: list[str] | None = None) -> int:
     options = parse_arguments(arguments)
     stop_by_signals()
+    has_other_parameters = False
     try:
         if options.list:
             if options.study:
@@ -405,6 +406,9 @@ def main(arguments: list[str] | None = None) -> int:
                 if task.is_quick:
                     return _finish_quick(task, failures)
                 report(task)
+                for mismatch in [] if task.outside else check_digests(task.records).first_mismatches:
+                    print(f"reproduce: {mismatch.sentence}", file=sys.stderr)
+                    has_other_parameters = True
     except (ValueError, BuildError, RecordError, Error) as error:
         print(f"reproduce: {error}", file=sys.stderr)
         return 2
@@ -417,7 +421,7 @@ def main(arguments: list[str] | None = None) -> int:
         print("\nreproduce: stopped; finished runs are kept, the next call goes on from here", file=sys.stderr)
         return 130
     _name_failures(failures)
-    return 1 if failures else 0
+    return 1 if failures or has_other_parameters else 0
 
 
 if __name__ == "__main__":

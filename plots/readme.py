@@ -18,6 +18,8 @@ from plots.pages.answers import tally_table
 from plots.pages.headline import answered_tables
 from plots.pages.parts import with_parts
 from plots.pages.quoted_figures import figures_without_estimate, linked_pages, with_current_figures
+from plots.pages.standard import whole_runs
+from plots.pages.standard.stopwatch import returns_figure
 from plots.render.blocks import Block
 from plots.render.markdown import render_markdown
 from plots.verdicts.amendments import Amendments, amendments_of
@@ -30,7 +32,7 @@ ROOT = Path(__file__).resolve().parent.parent
 README = ROOT / "README.md"
 _FIGURE = ROOT / "docs/stopwatch.svg"
 REFERENCE = freeze.REFERENCE
-_STOPWATCH = ROOT / "results/reference/long_training"
+_STOPWATCH = ROOT / "results/reference/stopwatch"
 BENCH_SAMPLES = REFERENCE.with_name("bench-amd-epyc-avx2-2-cores")
 COMPARE_SAMPLES = REFERENCE.with_name("compare-amd-epyc-avx2-2-cores")
 _ADVICE = BENCH_SAMPLES / "advice-example.json"
@@ -39,7 +41,7 @@ _TALLY = "table: tally"
 
 def part_text(*blocks: Block) -> str:
     """Markdown without the tables' ids, since a part cannot hold comments."""
-    return re.sub(r" <!-- \w+ -->", "", render_markdown(blocks))
+    return re.sub(r" <!-- [\w.]+ -->", "", render_markdown(blocks))
 
 
 def _advice() -> str:
@@ -68,8 +70,9 @@ def document_parts(reference: Material) -> dict[str, str]:
 
 
 def front_page_parts() -> dict[str, str]:
+    headline = front_page.first_training(_STOPWATCH)
     return {
-        "short: stopwatch": part_text(front_page.stopwatch_table(front_page.first_training(_STOPWATCH))),
+        "short: stopwatch": part_text(whole_runs.table(headline), whole_runs.command(headline)),
         "short: libraries": part_text(front_page.libraries_table(COMPARE_SAMPLES)),
     }
 
@@ -102,7 +105,7 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
             raise ValueError(f"{page.name} links a figure to {missing[0]}, which does not exist")
     if loose := figures_without_estimate(files[README]):
         raise ValueError(f"README.md links these figures to no estimate: {', '.join(loose)}")
-    figure = front_page.stopwatch_figure(front_page.first_training(_STOPWATCH))
+    figure = returns_figure([front_page.first_training(_STOPWATCH)])
     return files | {_FIGURE: figure.svg.decode()}
 
 

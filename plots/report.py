@@ -202,7 +202,7 @@ def _write_quick(folder: Path, output: Path, latex: bool) -> str:
     if others := check.first_mismatches[_PRINTED_MISMATCHES:]:
         sentences.append(f"The page names {len(others)} more with other parameters.")
     sentences += check.remarks
-    if unavailable := len(material.records.plan["unavailable"]):
+    if unavailable := len(quick.rows_left_out(material.records).keys() & material.records.plan["unavailable"].keys()):
         sentences.append(f"Not checked: {unavailable} of the rows, which could not run here.")
     remarks = [textwrap.fill(plain(literal(text)), WIDTH) for text in sentences]
     closing = _printed(material, [blocks_for_terminal(results.warnings), "\n".join(remarks)], output, ["report"])

@@ -65,13 +65,26 @@ def evaluation_steps(record: Record) -> list[int]:
     return [point["steps"] for point in record.get("curve", ()) if point.get(return_key(record)) is not None]
 
 
+def _seconds_until(record: Record, moment: float) -> float:
+    """The seconds from a run's launch to a Unix time, without the pauses in which other runs had their turns."""
+    spans = record.get("turns", {}).get("spans")
+    if not spans:
+        return float(moment - record["started_at"])
+    return float(sum(min(seconds, moment - start) for start, seconds in spans if start < moment))
+
+
+def whole_run_seconds(record: Record) -> float:
+    """The seconds from the launch to the exit, as `time` gives them for a run that does not pause."""
+    return _seconds_until(record, math.inf) if "spans" in record.get("turns", {}) else float(record["wall_seconds"])
+
+
 def evaluation_times(record: Record) -> list[float]:
     """The seconds from the launch to the end of each evaluation, read from the clock."""
     if record["kind"] == COMMAND:
         # Without a known start-up, a command's curve counts from its launch.
         start_up = record["seconds"].get("start_up", 0.0)
         return [start_up + point["seconds"] for point in record["curve"]]
-    return [ended_at - record["started_at"] for ended_at in record["seconds"]["evaluated_at"]]
+    return [_seconds_until(record, ended_at) for ended_at in record["seconds"]["evaluated_at"]]
 
 
 def _seconds_from_launch(record: Record, target: float, in_a_row: int) -> float:
@@ -80,6 +93,15 @@ def _seconds_from_launch(record: Record, target: float, in_a_row: int) -> float:
     if math.isinf(steps):
         return math.inf
     return evaluation_times(record)[evaluation_steps(record).index(int(steps))]
+
+
+def _restricted_seconds_from_launch(record: Record, target: float, in_a_row: int) -> float:
+    """A seed that misses the target counts with the seconds to its last evaluation."""
+    return min(_seconds_from_launch(record, target, in_a_row), evaluation_times(record)[-1])
+
+
+def _trained_steps(record: Record) -> float:
+    return float(record["counts"]["environment_steps"])
 
 
 def _steps_per_second_from_launch(record: Record) -> float:
@@ -263,6 +285,32 @@ def _amdahl_bound(subject: Record, baseline: Record) -> float:
     return float(workers / (1 + share * (workers - 1)))
 
 
+def _amdahl_limit(subject: Record, baseline: Record) -> float:
+    """The speedup of a whole run if each phase of the serial run were divided perfectly (Amdahl, 1967):
+
+        T / (collection / W + learning / L + evaluation / E + the rest)
+
+    W, L and E count the threads that can share each phase. It is NaN for a run that does other work.
+    """
+    configuration = subject["configuration"]
+    is_same_work = subject["parameters_digest"] == baseline["parameters_digest"]
+    if not is_same_work or configuration["schedule"] != "lock-step" or _threads(baseline) > 1:
+        return math.nan
+    all_threads = _worker_bound(subject, baseline)
+    learners = configuration["learner_threads"] if configuration["agreement"] == "none" else all_threads
+    threads = {
+        "collect": configuration["workers"] * configuration["threads_per_worker"],
+        "learn": learners,
+        "evaluate": configuration["evaluation"]["episodes"],
+    }
+    serial_seconds = whole_run_seconds(baseline)
+    least_seconds = serial_seconds
+    for phase, count in threads.items():
+        seconds = baseline["seconds"][phase]
+        least_seconds -= seconds - seconds / min(count, all_threads)
+    return serial_seconds / least_seconds
+
+
 _STANDARD: dict[str, tuple[kinds.QuantityKind, Function]] = {
     "steps_per_second": (kinds.SPEED, itemgetter("steps_per_second")),
     "updates_per_second": (kinds.SPEED, itemgetter("updates_per_second")),
@@ -278,6 +326,10 @@ _STANDARD: dict[str, tuple[kinds.QuantityKind, Function]] = {
     "updates": (kinds.COUNT, _updates),
     "seconds_to_target": (kinds.SECONDS_TO_TARGET, _seconds_to_target),
     "seconds_from_launch": (kinds.SECONDS_TO_TARGET, _seconds_from_launch),
+    "restricted_seconds_from_launch": (kinds.SECONDS_TO_TARGET, _restricted_seconds_from_launch),
+    "whole_run_seconds": (kinds.SECONDS, whole_run_seconds),
+    "trained_steps": (kinds.STEPS, _trained_steps),
+    "amdahl_limit": (kinds.TIME_RATIO, _amdahl_limit),
     "steps_per_second_from_launch": (kinds.WHOLE_RUN_SPEED, _steps_per_second_from_launch),
     "step_bytes": (kinds.BYTES, _step_bytes),
     "last_return": (kinds.RETURN, _last_return),

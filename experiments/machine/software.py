@@ -14,6 +14,7 @@ from prl.mpi_launcher import launcher_of, missing_open_mpi
 _ACTOR_BYTES = 0.27e9
 _MUJOCO_TASKS = ("HalfCheetah", "Hopper", "Walker2d", "Ant-", "InvertedPendulum")
 _BOX2D_TASKS = ("LunarLander", "BipedalWalker")
+NO_GPU = "this machine has no GPU"
 
 
 def _needs(package: str, extra: str) -> str:
@@ -48,7 +49,7 @@ def missing_torch(build: Build | None = None, options: Mapping[str, str] | None 
 
 def missing_gpu(build: Build, options: Mapping[str, str]) -> str:
     """Why a row on the GPU cannot run here, or ''. Unlike one with `only_with_gpu`, the row stays on the page."""
-    return build.cuda_reason if build.gpus else "this machine has no GPU"
+    return build.cuda_reason if build.gpus else NO_GPU
 
 
 def missing_stable_baselines(build: Build, options: Mapping[str, str]) -> str:

@@ -20,7 +20,15 @@ from experiments.planning.configuration import fill
 from experiments.planning.size_limit import MOST_COMPARISONS, MOST_TABLE_ENTRIES, check_count
 
 # The first estimator of each list is the default.
-ESTIMATORS_WITHOUT_BASELINE = ("typical", "mean", "median", "interquartile_mean", "share", "censored_median")
+ESTIMATORS_WITHOUT_BASELINE = (
+    "typical",
+    "mean",
+    "median",
+    "interquartile_mean",
+    "share",
+    "censored_median",
+    "geometric_mean",
+)
 ESTIMATORS_WITH_BASELINE = (
     "paired_ratio",
     "of_pairs",
@@ -30,11 +38,13 @@ ESTIMATORS_WITH_BASELINE = (
     "ratio_by_digest",
     "difference_of_means",
     "difference_of_interquartile_means",
+    "paired_geometric_mean",
 )
 BASES = ("native", "emulated", "projected")
 # What the word "mode" stands for in `differs`.
 MODE_OPTIONS = ("collect", "workers", "inference", "agreement", "learner-threads", "shards")
 
+_INFINITE_AFTER_A_MISS = ("steps_to_target", "seconds_to_target", "seconds_from_launch")
 _NAMES = (str, list, tuple)
 _TYPES: dict[str, tuple[type, ...]] = {
     "id": (str,),
@@ -168,9 +178,13 @@ def _check_functions(declaration: Declaration) -> None:
         "seconds_to_target",
     ):
         raise ValueError("the estimator censored_median needs steps_to_target or seconds_to_target")
-    if declaration.quantity in LOSS_QUANTITIES.values() and (
-        declaration.estimator != "of_pairs" or declaration.inverse
-    ):
+    if declaration.estimator.endswith("geometric_mean") and declaration.quantity in _INFINITE_AFTER_A_MISS:
+        raise ValueError(
+            f"a seed that misses the target has infinite {declaration.quantity}, and so no geometric mean: "
+            "give restricted_steps_to_target or restricted_seconds_from_launch"
+        )
+    is_of_pairs = declaration.quantity in (*LOSS_QUANTITIES.values(), "amdahl_limit")
+    if is_of_pairs and (declaration.estimator != "of_pairs" or declaration.inverse):
         raise ValueError(f"{declaration.quantity} needs a baseline and the estimator of_pairs, without 'inverse'")
     kind = QUANTITY_KINDS.get(declaration.quantity)
     is_ranked = not kind or (kind.unit in ("1/s", "seconds", "steps") and kind.more_is_better != declaration.inverse)
@@ -178,6 +192,7 @@ def _check_functions(declaration: Declaration) -> None:
         raise ValueError("'fastest' needs a speed, or seconds or steps together with inverse = true")
     function = QUANTITIES[declaration.quantity]
     taken = set(list(inspect.signature(function).parameters)[1:]) if inspect.isfunction(function) else set()
+    taken.discard("baseline")  # That is the other record of a pair.
     for name, value in declaration.arguments.items():
         if name not in taken:
             raise _unknown_name("argument", name, taken)

@@ -1,4 +1,4 @@
-"""What the quick profile runs: the rows behind the PPO report's tables, the grid, and the scaling curve."""
+"""What the quick profile runs: the headline training, the rows behind the PPO report's tables, the grid, and the scaling curve."""
 
 from __future__ import annotations
 
@@ -12,8 +12,11 @@ QUICK = "quick"
 # The study of the PPO report's tables, and that of the grid.
 TABLES_STUDY = "ppo"
 GRID_STUDY = "workers"
-# No run continues after this many seconds. A slow machine then gets fewer pairs of timings.
-MEASURING_SECONDS = 330.0
+# The study and the group of the headline, which is one whole training in every exact mode.
+STOPWATCH_STUDY = "stopwatch"
+HEADLINE_GROUP = "cheetah"
+# No run continues after this many seconds. The plan is sized to end sooner on two slow cores.
+MEASURING_SECONDS = 360.0
 _CURVE_SECONDS = 240.0  # on top of those, where there is a curve
 _FEWEST_CURVE_CORES = 4
 _WORKERS_PER_TURN_ROUND = 16
@@ -95,7 +98,13 @@ def quick_studies(studies: Iterable[Study], workers: int) -> list[Study]:
     by_name = {study.name: study for study in studies}
     ppo = by_name[TABLES_STUDY]
     rows = tuple(_shortened(cell) for cell in ppo.cells if cell.name in _PPO_CELLS)
-    return [replace(ppo, cells=rows, headline=False), _grid_and_curve(by_name[GRID_STUDY], workers)]
+    stopwatch = by_name[STOPWATCH_STUDY]
+    headline_rows = tuple(cell for cell in stopwatch.cells if cell.group == HEADLINE_GROUP)
+    return [
+        replace(ppo, cells=rows, headline=False),
+        _grid_and_curve(by_name[GRID_STUDY], workers),
+        replace(stopwatch, cells=headline_rows, headline=True),
+    ]
 
 
 def studies_of_profile(studies: Iterable[Study], profile: str, cores: int) -> list[Study]:

@@ -40,6 +40,10 @@ STANDARD = {
     "launch_seconds": ("seconds_from_launch", "median"),
     "launch_speedup": ("seconds_from_launch", "ratio_by_digest"),
     "launch_throughput": ("steps_per_second_from_launch", "typical"),
+    "run_seconds": ("whole_run_seconds", "geometric_mean"),
+    "run_speedup": ("whole_run_seconds", "paired_geometric_mean"),
+    "run_limit": ("amdahl_limit", "of_pairs"),
+    "run_steps": ("trained_steps", "typical"),
     "step_bytes": ("step_bytes", "typical"),
     "last_return": ("last_return", "mean"),
     "last_return_gain": ("last_return", "paired_difference"),
@@ -148,6 +152,11 @@ def _stopwatch(study: str, group: list[Configuration]) -> Iterator[Declaration]:
     if not cells:
         return
     arguments = {"target": cells[0].target_return, "in_a_row": _IN_A_ROW}
+    if cells[0].times_whole_runs:
+        yield _declare(study, "held_share", cells, arguments=arguments)
+        for name in ("run_seconds", "run_steps", "transfer_share"):
+            yield _declare(study, name, cells)
+        return
     for name in ("launch_seconds", "held_share", "held_steps"):
         yield _declare(study, name, cells, arguments=arguments)
     for name in ("launch_throughput", "last_return", "step_bytes", "transfer_share", "waiting_share"):
@@ -172,7 +181,10 @@ def _against(study: str, subjects: list[Configuration], baseline: Configuration,
     for name in LOSS_QUANTITIES.values():
         yield _declare(study, name, on_same_device, **sides)
 
-    if stopped := [cell for cell in subjects if STOPWATCH in cell.shows]:
+    if whole := [cell for cell in subjects if cell.times_whole_runs]:
+        yield _declare(study, "run_speedup", whole, inverse=True, **sides)
+        yield _declare(study, "run_limit", whole, **sides)
+    elif stopped := [cell for cell in subjects if STOPWATCH in cell.shows]:
         arguments = {"target": baseline.target_return, "in_a_row": _IN_A_ROW}
         sooner = _declare(study, "launch_speedup", stopped, arguments=arguments, inverse=True, **sides)
         yield sooner

@@ -71,6 +71,11 @@ def _runs(count: int) -> str:
     return "1 run" if count == 1 else f"{count} runs"
 
 
+def learns_on_gpu(cell: dict[str, Any]) -> bool:
+    """`cell` is a configuration's entry in the plan."""
+    return bool(cell.get("only_with_gpu")) or cell.get("options", {}).get("device") == "cuda"
+
+
 def _check_equivalent_runs(check: DigestCheck, runs: list[dict[str, Any]]) -> None:
     """Checks runs that share a serial equivalent. If the platform excuses another digest, they must still agree."""
     stored = runs[0]["expected"]
@@ -91,7 +96,7 @@ def check_digests(records: Path) -> DigestCheck:
     plan = read_json(records / "plan.json", "plan")
     stale = {cell for origin in plan.get("stale", ()) for cell in origin["cells"]}
     # A GPU has its own rounding, drivers and memory, so its rows decide nothing, not even by failing.
-    gpu_cells = {name for name, cell in plan["cells"].items() if cell.get("only_with_gpu")}
+    gpu_cells = {name for name, cell in plan["cells"].items() if learns_on_gpu(cell)}
     gpu_records = {run["record"] for run in plan["runs"] if run["cell"] in gpu_cells}
     check = DigestCheck(failed=len(plan["failures"].keys() - gpu_records))
     check.unchecked["with a learner on the GPU, which rounds differently"] = len(gpu_records)

@@ -36,7 +36,6 @@ from prl.measuring.warm import WarmProgram
 from prl.records import COMMAND
 
 _POLL_SECONDS = 0.02
-_REDRAW_SECONDS = 0.2
 _TIMEOUT_FACTOR = 20.0
 _TIMEOUT_AT_LEAST_SECONDS = 180.0
 _REPEAT_MARGIN = 1.25  # a repeat may be slower than the run that it replaces
@@ -144,7 +143,8 @@ class Execution:
     def _in_turns(self, stage: Stage, due: set[str], progress: Progress) -> Series[str, bool]:
         """A pass is one launch of every row. If any of its runs is due, all are done, so that they take turns."""
         rounds = max(run.turn_rounds for run in stage.runs)
-        taking = TurnTaking(rounds, lambda: progress.running([f"{stage.title}, in turns"]))
+        whole_runs = any(getattr(run.cell, "times_whole_runs", False) for run in stage.runs)
+        taking = TurnTaking(rounds, lambda: progress.running([f"{stage.title}, in turns"]), whole_runs)
 
         def take(_: str, index: int) -> bool:
             planned = [run for run in stage.runs if run.replicate == index + 1]
@@ -192,9 +192,12 @@ class Execution:
         if before.round_trip_seconds:
             seen["cores"] = self._cores.document(before, self._cores.look(), 0)
         for run, launch in zip(runs, launches, strict=True):
-            turns = {"count": launch.turns, "rows_alive": launch.rows_alive, "started_alone": launch.started_alone}
+            turns: dict[str, Any] = {"count": launch.turns, "rows_alive": launch.rows_alive, "started_alone": launch.started_alone}
+            if taking.whole_runs:
+                turns["spans"] = launch.program.spans
             reason = launch.failure or self._accept(run, seen | {"turns": turns})
-            self._note(run, reason, seconds / len(runs), 1.0, progress)
+            own_seconds = sum(span for _, span in launch.program.spans) if taking.whole_runs else seconds / len(runs)
+            self._note(run, reason, own_seconds, 1.0, progress)
 
     def _repeat_pass(self, stages: Sequence[Stage], cells: set[str], replicate: int, progress: Progress) -> None:
         """It follows the pass's missing runs, so a short budget goes to those, and one that fails repeats nothing."""

@@ -1,4 +1,4 @@
-"""The digests of the parameters with which the quick profile's runs must end (docs/reproducing.md).
+"""The digests of the parameters with which the quick profile's runs and the stopwatch's must end (docs/reproducing.md).
 
 A synchronous or pipelined run is bitwise identical to one serial run. expected_digests.json has the options of each
 such serial run with its digest, so all modes of a task are held to the same few entries.
@@ -31,8 +31,10 @@ WITH_FUSED_MULTIPLY_ADD = ("AVX2", "AVX-512", "NEON")
 # The options that change where and how fast a run works, or how it is evaluated, but not what it learns.
 _WITHOUT_EFFECT = (
     *("collect", "workers", "inference", "learner-threads", "step-cost"),
-    *("evaluate-every", "evaluation-episodes", "evaluation-action", "final-episodes"),
+    *("evaluation-instances", "final-episodes"),
 )
+# These options matter only to a run that stops at a return.
+_EVALUATING = ("evaluate-every", "evaluation-episodes", "evaluation-action")
 
 Platform = dict[str, dict[str, str]]
 
@@ -56,7 +58,8 @@ def serial_equivalent(arguments: Sequence[str]) -> str:
         options["shards"] = options["workers"]
     if options.get("all-reduce") == "auto":
         del options["all-reduce"]
-    return " ".join(f"--{name} {value}" for name, value in sorted(options.items()) if name not in _WITHOUT_EFFECT)
+    omitted = _WITHOUT_EFFECT if "stop-at-return" in options else (*_WITHOUT_EFFECT, *_EVALUATING)
+    return " ".join(f"--{name} {value}" for name, value in sorted(options.items()) if name not in omitted)
 
 
 def _versions(python: str, *packages: str) -> dict[str, str]:
@@ -73,10 +76,13 @@ def this_platform(build: Build) -> Platform:
     return {
         "MuJoCo": system | _versions(sys.executable, "mujoco", "gymnasium"),
         "Python environments": system | _versions(interpreter(""), "gymnasium", "numpy"),
+        "Box2D": system | _versions(interpreter(""), "gymnasium", "numpy", "Box2D"),
     }
 
 
 def _simulator(environment: str) -> str:
+    if environment.startswith("gym:LunarLander"):
+        return "Box2D"
     if environment.startswith(("gym:", "py:")):
         return "Python environments"
     return "MuJoCo" if is_mujoco_task(environment) else ""
@@ -130,9 +136,13 @@ class ExpectedDigests:
 
 
 def serial_runs(profile: Profile, build: Build) -> list[str]:
-    """The serial equivalents of the quick profile's runs on machines of every size."""
+    """The serial equivalents of the quick profile's runs on machines of every size, and of the stopwatch's rows."""
     studies = load_studies()
     found = set()
+    for study in studies:
+        for cell in study.cells_on(build):
+            if cell.times_whole_runs:
+                found.add(serial_equivalent(cell.arguments(study.amounts_of(profile), 1, StepCosts())))
     for workers in GRID_WORKERS:
         for study in quick_studies(studies, workers):
             amounts = study.amounts_of(profile)

@@ -33,10 +33,16 @@ def postponed_text(execution: Execution) -> str:
 
 def _add_expected_digests(document: dict[str, Any], task: Task, stages: list[Stage]) -> None:
     """Adds the expected digests to the plan, so that a stored run is compared with those of its own commit."""
+    arguments = {}
+    for run in (run for stage in stages for run in stage.runs):
+        if task.is_quick or getattr(run.cell, "times_whole_runs", False):
+            arguments[run.record] = run.arguments
+    if not arguments:
+        return
     expected = ExpectedDigests(task.build)
-    arguments = {run.record: run.arguments for stage in stages for run in stage.runs}
-    for run in document["runs"]:
-        run["expected"] = expected.of(arguments[run["record"]])
+    for entry in document["runs"]:
+        if entry["record"] in arguments:
+            entry["expected"] = expected.of(arguments[entry["record"]])
 
 
 def plan_of(task: Task, stages: list[Stage], execution: Execution, costs: Costs) -> dict[str, Any]:
@@ -55,8 +61,9 @@ def plan_of(task: Task, stages: list[Stage], execution: Execution, costs: Costs)
     limit = "time limit" if task.is_quick else "budget"
     for cell in set(execution.postponed.values()) - {run["cell"] for run in document["runs"]}:
         document["unavailable"][cell] = f"the {limit} ended before its first run"
-    if task.is_quick:
+    if not task.outside:
         _add_expected_digests(document, task, stages)
+    if task.is_quick:
         document["postponed"] = len(execution.postponed)
     if task.outside:
         left_out = [postponed_text(execution)] if execution.postponed else []

@@ -43,11 +43,15 @@ def _noting_failure(launch: Launch) -> Iterator[None]:
 
 
 class TurnTaking:
-    """The passes of one group. The first starts its rows one by one, which shows their start-up time and memory."""
+    """The passes of one group. The first starts its rows one by one, which shows their start-up time and memory.
 
-    def __init__(self, rounds: int, tick: Callable[[], None] = lambda: None):
+    With `whole_runs`, start-up and exit are timed too, so every launch has the machine to itself for both.
+    """
+
+    def __init__(self, rounds: int, tick: Callable[[], None] = lambda: None, whole_runs: bool = False):
         self._rounds = rounds
         self._tick = tick
+        self.whole_runs = whole_runs
         self._all_fit = False
 
     def run(self, launches: Sequence[Launch]) -> None:
@@ -57,7 +61,8 @@ class TurnTaking:
             with ExitStack() as programs:
                 for launch in waiting:
                     programs.enter_context(launch.program)
-                alive = self._start_all(waiting) if self._all_fit else self._start_while_they_fit(waiting)
+                start_together = self._all_fit and not self.whole_runs
+                alive = self._start_all(waiting) if start_together else self._start_while_they_fit(waiting)
                 self._take_turns(alive)
                 self._finish(alive)
             self._all_fit = len(alive) == len(launches)
@@ -103,10 +108,18 @@ class TurnTaking:
         return None
 
     def _finish(self, alive: list[Launch]) -> None:
-        """Nothing is timed any more, so all runs write their records and end at once."""
         finished = [launch for launch in alive if not launch.failure]
         for launch in finished:
             launch.rows_alive = len(alive)
+        if not self.whole_runs:
+            self._end_all(finished)
+            return
+        for launch in finished:
+            self._end_all([launch])
+
+    def _end_all(self, finished: list[Launch]) -> None:
+        """The runs write their records and end at once."""
+        for launch in finished:
             launch.program.give("end")
         for launch in finished:
             with _noting_failure(launch):

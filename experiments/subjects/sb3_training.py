@@ -1,4 +1,4 @@
-"""Stable-Baselines3 with the settings of prl's preset `solve`, as a row of the study long_training.
+"""Stable-Baselines3 with the settings of prl's preset `solve` or `benchmark`, as a row of a study with a stopwatch.
 
 The training is evaluated and stopped as `prl train --stop-at-return` does it. Each evaluation prints a line of JSON
 without seconds, so that the study's own clock times it.
@@ -57,6 +57,12 @@ KEYWORDS: dict[str, dict[str, Any]] = {
         "policy_kwargs": {"net_arch": [64, 64]},
     },
 }
+# The preset `benchmark` changes only these settings of PPO on HalfCheetah-v5.
+BENCHMARK_ENVIRONMENTS = 64
+BENCHMARK_KEYWORDS: dict[str, Any] = KEYWORDS["HalfCheetah-v5"] | {
+    "n_steps": 32,
+    "policy_kwargs": KEYWORDS["HalfCheetah-v5"]["policy_kwargs"] | {"log_std_init": -1.2},
+}
 
 
 class ShortFirstEpisode(gymnasium.Wrapper[Any, Any, Any, Any]):
@@ -100,23 +106,24 @@ class StopAtReturn(BaseCallback):  # type: ignore[misc]
         print(json.dumps({"steps": self.model.num_timesteps, "evaluation_return": mean}), flush=True)
 
 
-def _training_envs(options: argparse.Namespace) -> VecEnv:
+def _training_envs(options: argparse.Namespace, count: int) -> VecEnv:
     def make(index: int) -> gymnasium.Env[Any, Any]:
         env = gymnasium.make(options.env)
         if options.env != "HalfCheetah-v5":
             return env
         assert env.spec and env.spec.max_episode_steps
-        return ShortFirstEpisode(env, env.spec.max_episode_steps * (index + 1) // ENVIRONMENTS)
+        return ShortFirstEpisode(env, env.spec.max_episode_steps * (index + 1) // count)
 
-    factories: list[Any] = [lambda index=index: make(index) for index in range(ENVIRONMENTS)]
+    factories: list[Any] = [lambda index=index: make(index) for index in range(count)]
     # Forked workers need not import PyTorch again.
     return DummyVecEnv(factories) if options.vec_env == "dummy" else SubprocVecEnv(factories, start_method="fork")
 
 
 def train(options: argparse.Namespace) -> None:
     torch.set_num_threads(options.threads)
-    keywords = KEYWORDS[options.env]
-    envs = _training_envs(options)
+    is_benchmark = getattr(options, "preset", "solve") == "benchmark"
+    keywords = BENCHMARK_KEYWORDS if is_benchmark else KEYWORDS[options.env]
+    envs = _training_envs(options, BENCHMARK_ENVIRONMENTS if is_benchmark else ENVIRONMENTS)
     evaluation_envs = make_vec_env(options.env, options.evaluation_episodes)
     model: BaseAlgorithm
     if options.env == _SAC_TASK:
@@ -132,12 +139,16 @@ def train(options: argparse.Namespace) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--env", choices=KEYWORDS, required=True)
+    parser.add_argument("--preset", choices=("solve", "benchmark"), default="solve")
     parser.add_argument("--vec-env", choices=("dummy", "subproc"), default="dummy")
     parser.add_argument("--threads", type=int, default=1, help="PyTorch's threads")
     parser.add_argument("--stop-at-return", type=float, required=True)
     for name in ("--steps", "--evaluate-every", "--evaluation-episodes", "--seed"):
         parser.add_argument(name, type=int, required=True)
-    train(parser.parse_args())
+    options = parser.parse_args()
+    if options.preset == "benchmark" and options.env != "HalfCheetah-v5":
+        parser.error("--preset benchmark is set up only for --env HalfCheetah-v5")
+    train(options)
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 from scipy import special
 
-from experiments.criteria.quantities import LOSS_QUANTITIES, QUANTITIES, Function, evaluation_returns, evaluation_times
+from experiments.criteria.quantities import LOSS_QUANTITIES, QUANTITIES, Function, evaluation_returns
 from experiments.planning.comparison import Declaration
 from plots.estimates import checks
 from plots.estimates.declared import comparisons_named, note_read
@@ -24,7 +24,7 @@ from plots.estimates.target_window import WINDOWED, Window, window_of
 from plots.records import Record, RecordSet
 from plots.records.method import Method
 from prl.losses import ideal_speedup, losses_of
-from prl.measuring.estimates import ERROR
+from prl.measuring.estimates import ERROR, geometric_mean
 from prl.records import is_unseeded, return_key
 from prl.statistics import ROUGH, Estimate, Statistic, bootstrap, interquartile_mean, mean, median
 
@@ -41,7 +41,11 @@ _OVER_SEEDS: dict[str, Statistic] = {
     "difference_of_interquartile_means": lambda first, second: interquartile_mean(first) - interquartile_mean(second),
 }
 # These quantities count a seed that misses the target with its whole run, so their values do not show the miss.
-_RESTRICTED = ("restricted_steps_to_target", "plots.verdicts.rules:restricted_seconds_to_target")
+_RESTRICTED = (
+    "restricted_steps_to_target",
+    "restricted_seconds_from_launch",
+    "plots.verdicts.rules:restricted_seconds_to_target",
+)
 _EMULATING_OPTIONS = ("step-cost", "reset-cost", "stand-in", "bandwidth", "delay")
 
 
@@ -90,7 +94,7 @@ def _within_the_runs(quantity: str, estimate: Estimate, runs: Runs) -> Estimate:
 
 def _is_timing(declaration: Declaration) -> bool:
     """Whether the comparison is of times in pairs. What a seed learns does not depend on when it ran."""
-    is_paired = declaration.estimator in ("paired_ratio", "of_pairs")
+    is_paired = declaration.estimator in ("paired_ratio", "of_pairs", "paired_geometric_mean")
     return is_paired and kind_of(declaration.quantity).depends_on == "timing"
 
 
@@ -131,7 +135,12 @@ def _estimate(
     if estimator == "paired_difference":
         values = [quantity(first) - quantity(second) for first, second in pairs_of(*sides)]
         return bootstrap([values], mean, tail) if values else None
+    if estimator == "paired_geometric_mean":
+        ratios = [quantity(first) / quantity(second) for first, second in pairs_of(*sides)]
+        return geometric_mean(ratios, declaration.among) if ratios else None
     groups = [[quantity(run) for run in runs.values()] for runs in sides]
+    if estimator == "geometric_mean":
+        return geometric_mean(groups[0], declaration.among)
     if estimator == "share":
         # The quantity is 1 or 0, or not a number where a record does not tell.
         reached = sum(groups[0])
@@ -156,11 +165,6 @@ def _estimate(
             # The rough interval of a few seeds is symmetric if one of them missed the target.
             estimate = replace(estimate, low=0.0)
         return estimate
-
-
-def _or_last_evaluation(seconds_to_target: Function, record: Record) -> float:
-    """Identical runs that miss the target have done the same work by their last evaluation, so their times compare."""
-    return min(seconds_to_target(record), evaluation_times(record)[-1])
 
 
 def _is_recorded(declaration: Declaration, needed: int, quantity: Function, sides: list[Runs]) -> bool:
@@ -298,7 +302,8 @@ class Estimates:
         sides, error = self._paired(declaration, cells, sides)
         quantity, needed = self._quantity(declaration, subject)
         if is_identical and declaration.quantity == "seconds_from_launch":
-            quantity = partial(_or_last_evaluation, quantity)
+            # Identical runs that miss the target have done the same work by their last evaluation.
+            quantity, _ = self._quantity(replace(declaration, quantity="restricted_seconds_from_launch"), subject)
         if declaration.optional and not _is_recorded(declaration, needed, quantity, sides):
             return None
         estimate = _estimate(declaration, self.method, quantity, sides[::-1] if declaration.inverse else sides, error)

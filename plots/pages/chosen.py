@@ -14,7 +14,7 @@ from plots.pages import settings
 from plots.pages.run import failure_blocks
 from plots.pages.standard.summary import AmongTables
 from plots.records import RecordSet
-from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Paragraph, Table
+from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Paragraph, Table, TableCommand
 from plots.render.terminal import WIDTH, blocks_for_terminal
 from plots.render.text import Link, plain
 
@@ -91,7 +91,7 @@ def page_for_terminal(page: list[Block]) -> str:
     printed = [title]
     for block in opening:
         printed += map(Paragraph, block.items) if isinstance(block, Bullets) else [block]
-    printed += [block for block in body[len(opening) :] if isinstance(block, Table | AmongTables)]
+    printed += [block for block in body[len(opening) :] if isinstance(block, Table | TableCommand | AmongTables)]
     item = textwrap.TextWrapper(WIDTH, initial_indent="- ", subsequent_indent="  ", break_on_hyphens=False)
     notes = "\n".join(item.fill(plain(block.text)) for block in page if isinstance(block, Note))
     return "\n\n".join(filter(None, [blocks_for_terminal(printed), notes]))

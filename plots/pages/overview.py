@@ -8,6 +8,7 @@ from pathlib import Path
 
 from experiments.planning.quick import GRID_STUDY
 from experiments.planning.study import Study, built_in_studies
+from plots.pages import stopwatch
 from plots.pages.answers import opening, stated_claims, tally_table
 from plots.pages.grid_answer import NO_GRID, answer_blocks
 from plots.pages.headline import answered_tables, brief, document_blocks
@@ -93,6 +94,10 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         [Paragraph("**Some runs failed.** The page of all figures lists them.")] if records.plan["failures"] else []
     )
     answer = answer_blocks(records.as_measured(GRID_STUDY), brief=True)
+    headline = stopwatch.page_blocks(stopwatch.timed_trainings(records))
+    if headline:
+        headline.append(Paragraph(Link("The method, and the modes that learn differently", "studies/stopwatch")))
+        answer = stopwatch.after_headline(answer)
     if answer:
         evidence = Link("Every mode's interval, communication and losses, with limits and amendments", "grid")
         answer.append(Paragraph(evidence))
@@ -105,6 +110,7 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         ),
         *earlier_release(material),
         *failed,
+        *headline,
         *(answer or [NO_GRID]),
         *document_blocks(answered_tables(material), figures),
         Heading(2, "Further findings"),

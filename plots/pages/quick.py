@@ -1,4 +1,4 @@
-"""The quick profile's page: the answer, its tables, the PPO report's tables, and whether the run reproduced."""
+"""The quick profile's page: the headline, the PPO report's tables, the grid, and whether the run reproduced."""
 
 from __future__ import annotations
 
@@ -8,12 +8,14 @@ from pathlib import Path
 
 from experiments.criteria.documents import load_documents
 from experiments.criteria.run_traits import differ_in_length
-from experiments.planning.quick import GRID_STUDY, TABLES_STUDY
+from experiments.machine.software import NO_GPU
+from experiments.planning.quick import GRID_STUDY, STOPWATCH_STUDY, TABLES_STUDY
 from experiments.planning.study import study_named
-from experiments.running.digest_check import DigestCheck
+from experiments.running.digest_check import DigestCheck, learns_on_gpu
 from experiments.running.freshness import RecordError
 from plots.estimates.estimates import FinalRecords
 from plots.estimates.measured import Measured
+from plots.pages import stopwatch
 from plots.pages.grid import controls_table, grid_caveats, grid_of, grid_table, grids_figure, unlike_rounds
 from plots.pages.grid_amdahl import amdahl_limits, amdahl_table
 from plots.pages.grid_answer import NO_GRID, answer_blocks, grid_appendix
@@ -34,7 +36,7 @@ from prl.modes import with_usual_spelling
 
 TITLE = "Parallel reinforcement learning: the quick profile"
 REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "intel-xeon-avx-512-2-cores.tar.xz"
-_STUDIES = (TABLES_STUDY, GRID_STUDY)
+_STUDIES = (TABLES_STUDY, GRID_STUDY, STOPWATCH_STUDY)
 _PARTS = {"wait": "the PPO report's timings", "learning": "the convergence table"}
 _METHOD = (
     "Each row was timed in turns with the serial run. Square brackets hold 95 % intervals, unless they are marked as "
@@ -87,12 +89,17 @@ def _machine(records: RecordSet) -> str:
     return literal(f"{cores} of {records.plan['machine']['cpu']}")
 
 
+def rows_left_out(records: RecordSet) -> dict[str, str]:
+    """Why each row has no runs. Most machines lack a GPU, which the headline's table says by itself."""
+    return {name: reason for name, reason in records.missing.items() if reason != NO_GPU}
+
+
 def _left_out(records: RecordSet) -> list[Block]:
     rows = []
-    for name, reason in records.missing.items():
+    for name, reason in rows_left_out(records).items():
         cell = records.plan["cells"][name]
         part = "with MPI" if cell["collect"] == "mpi" else _PARTS.get(cell["group"], literal(cell["title"]))
-        if cell.get("only_with_gpu"):
+        if learns_on_gpu(cell):
             part = "with a learner on the GPU"
         rows.append(Row((part, reason)))
     return [Table("left_out", "Rows that are left out", ("rows", "reason"), tuple(dict.fromkeys(rows)))] if rows else []
@@ -218,6 +225,9 @@ def results_of(material: Material) -> _Results:
     ]
     opening, *tables = answer_blocks(records) or [NO_GRID]
     answer = [opening, *curve_answer(records), *tables]
+    if headline := stopwatch.page_blocks(stopwatch.timed_trainings(records)):
+        evidence = [*stopwatch.after_headline(answer), *evidence]
+        answer = headline
     return _Results(
         [*_left_out(records), *map(Paragraph, warnings)], answer, evidence, _ppo_blocks(material, reference)
     )

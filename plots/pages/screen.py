@@ -1,14 +1,19 @@
-"""What a profile's report prints: the answer, the three tables, and then the PPO report's if there is room."""
+"""What a profile's report prints: the stopwatch's answer and tables, and then the PPO report's if there is room.
+
+Records without the stopwatch, such as those of earlier releases, print the grid's three tables in its place.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
 
-from experiments.planning.quick import TABLES_STUDY
+from experiments.planning.quick import TABLES_STUDY, is_quick
+from plots.pages import stopwatch
 from plots.pages.grid_answer import screen_blocks
 from plots.pages.headline import THREE_TABLES, answered_tables_of
 from plots.pages.not_run import without_empty_rows
+from plots.pages.scaling_curve import curve_answer
 from plots.render.blocks import Block, Paragraph
 from plots.render.terminal import blocks_for_terminal
 from plots.verdicts.material import Material
@@ -30,7 +35,12 @@ def _reported_blocks(material: Material) -> list[Block]:
 
 def screen_text(material: Material, closing: Sequence[str]) -> str:
     """The `closing` paragraphs are always printed."""
-    own = blocks_for_terminal(screen_blocks(material.records))
+    records = material.records
+    headline = stopwatch.screen_blocks(stopwatch.timed_trainings(records))
+    if is_quick(records.plan):
+        headline = [*stopwatch.missing_headline(records), *headline]
+        headline += curve_answer(records) if headline else []
+    own = blocks_for_terminal(headline or screen_blocks(records))
     text = "\n\n".join([own, blocks_for_terminal(_reported_blocks(material)), *closing])
     if len(text.splitlines()) <= _LINES:
         return text

@@ -20,6 +20,7 @@ from plots.render.blocks import (
     Question,
     Recommendation,
     Table,
+    TableCommand,
     all_blocks,
 )
 
@@ -40,7 +41,7 @@ def _all(blocks: Sequence[Block], kind: type[_Kind]) -> list[_Kind]:
 
 
 def is_of_stopwatch(block: Block) -> bool:
-    return isinstance(block, Table) and ".stopwatch_" in block.id
+    return isinstance(block, TableCommand) or (isinstance(block, Table) and ".stopwatch_" in block.id)
 
 
 def _folded(blocks: Sequence[Block]) -> list[Block]:
@@ -74,9 +75,8 @@ def shaped(section: Sequence[Block], figure: str = "", table: str | None = "") -
     shown: list[Block] = [*figures[:1], *tables[:1]]
     # An open table of speedups is followed by the table that says what limits them.
     explanations = [block.id.removesuffix(".speedup") + ".losses" for block in tables[:1]]
-    shown += [block for block in tables[1:] if block.id in explanations or is_of_stopwatch(block)]
-    if tables and is_of_stopwatch(tables[0]):
-        shown.sort(key=lambda block: isinstance(block, Figure))
+    shown += [block for block in tables[1:] if block.id in explanations]
+    shown = [*filter(is_of_stopwatch, section), *(block for block in shown if not is_of_stopwatch(block))]
     sentences = tuple(item for block in _all(section, Answer) for item in block.items)
     answer = Answer(sentences or ("These records do not answer this question.",))
     advice: list[Block] = [block for block in section if isinstance(block, Recommendation | Command)]

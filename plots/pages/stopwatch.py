@@ -1,4 +1,4 @@
-"""The pointer from a table of steps/s to the study that times whole trainings."""
+"""The study `stopwatch` on a report's first page and in the terminal, or else a pointer to its stored run."""
 
 from __future__ import annotations
 
@@ -6,14 +6,19 @@ import os
 from collections.abc import Iterable
 from pathlib import Path
 
-from plots.render.blocks import Block, Paragraph
-from plots.render.text import Link
+from experiments.planning.quick import HEADLINE_GROUP, STOPWATCH_STUDY
+from plots.pages.standard import whole_runs
+from plots.pages.standard.groups import Group, groups_of
+from plots.pages.standard.stopwatch import returns_figure
+from plots.records import RecordSet
+from plots.render.blocks import Answer, Block, Details, Heading, MethodNotes, Paragraph
+from plots.render.text import Link, literal
 
 _RESULTS = Path(__file__).resolve().parents[2] / "results"
-_STORED_PAGE = "reference/long_training/report"
+_STORED_PAGE = f"reference/{STOPWATCH_STUDY}/report"
 STOPWATCH = Paragraph(
     f"Another study times each mode to a target return: read `results/{_STORED_PAGE}.md`, "
-    "or run `make reproduce PROFILE=full ONLY=long_training`."
+    f"or run `make reproduce ONLY={STOPWATCH_STUDY}`."
 )
 
 
@@ -28,3 +33,49 @@ def with_stopwatch_link(blocks: Iterable[Block], folder: Path) -> list[Block]:
             page += ".md"
         pointer = Paragraph(Link(STOPWATCH.text, page))
     return [pointer if block == STOPWATCH else block for block in blocks]
+
+
+def timed_trainings(records: RecordSet) -> list[Group]:
+    """The study's groups that have runs. Records of earlier releases have none."""
+    return [group for group in groups_of(records.as_measured(STOPWATCH_STUDY), STOPWATCH_STUDY) if group.measured]
+
+
+def missing_headline(records: RecordSet) -> list[Block]:
+    """A sentence that says why the planned headline has no runs. The list is empty if it has some."""
+    reason = records.missing.get(f"{STOPWATCH_STUDY}.{HEADLINE_GROUP}-serial")
+    return [Paragraph(f"**PPO on HalfCheetah-v5 was not timed:** {reason.rstrip('.')}.")] if reason else []
+
+
+def _answer(groups: list[Group]) -> Answer:
+    return Answer(tuple(f"**{literal(group.title)}:** {whole_runs.sentence(group)}" for group in groups))
+
+
+def page_blocks(groups: list[Group]) -> list[Block]:
+    """The answer, the return over seconds, and each training's table with its command."""
+    if not groups:
+        return []
+    blocks: list[Block] = [_answer(groups), returns_figure(groups)]
+    notes = list(whole_runs.METHOD)
+    for group in groups:
+        blocks += [whole_runs.table(group), whole_runs.command(group)]
+        notes += whole_runs.digest_sentences(group)
+    return [*blocks, Details("How the whole runs were timed", (MethodNotes(tuple(notes)),))]
+
+
+def after_headline(grid: list[Block]) -> list[Block]:
+    """The grid's blocks as a section of their own, which needs no pointer to the stored stopwatch."""
+    section: list[Block] = [Heading(2, "The first rounds of four tasks, in more modes")] if grid else []
+    for block in grid:
+        if isinstance(block, Heading):
+            section.append(Heading(block.level + 1, block.text))
+        elif block != STOPWATCH:
+            section.append(block)
+    return section
+
+
+def screen_blocks(groups: list[Group]) -> list[Block]:
+    """The same for a terminal, where each table follows its sentence."""
+    blocks: list[Block] = []
+    for group in groups:
+        blocks += [Paragraph(whole_runs.sentence(group)), whole_runs.table(group), whole_runs.command(group)]
+    return blocks

@@ -127,6 +127,10 @@ class Command(Listing):
     """A command that belongs to the answer before it, and that the terminal shows too."""
 
 
+class TableCommand(Listing):
+    """The command behind the table before it. It stays with that table, and the terminal shows it too."""
+
+
 Block = Heading | Paragraph | Bullets | Table | Figure | Details | Listing
 
 

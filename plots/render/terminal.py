@@ -8,7 +8,7 @@ from collections.abc import Container, Iterable
 from dataclasses import replace
 from itertools import zip_longest
 
-from plots.render.blocks import Block, Command, Heading, Paragraph, Table
+from plots.render.blocks import Block, Command, Heading, Paragraph, Table, TableCommand
 from plots.render.footnote import with_footnote
 from plots.render.text import plain
 from plots.verdicts import Verdict
@@ -100,7 +100,7 @@ def blocks_for_terminal(blocks: Iterable[Block]) -> str:
     for block in blocks:
         if isinstance(block, Table):
             parts.append(render_table(block))
-        elif isinstance(block, Command):
+        elif isinstance(block, Command | TableCommand):
             parts[-1] += "".join(f"\n  {plain(line)}" for line in block.lines)
         elif isinstance(block, Heading | Paragraph):
             parts.append(textwrap.fill(plain(block.text), WIDTH, break_on_hyphens=False))

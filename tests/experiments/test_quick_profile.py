@@ -171,7 +171,7 @@ def reproduce_one_task(output):
     """Runs every mode of one task once, with no time limit, and returns the exit status."""
     words = ["--profile", QUICK, "--prl", str(PRL), "--output", str(output)]
     task = reproduce.load_task(reproduce.parse_arguments(words))
-    ppo, workers = task.studies
+    ppo, workers, _ = task.studies
     once = replace(workers, amounts={QUICK: workers.amounts[QUICK] | {"grid_launches": 1}})
     profile = replace(task.profile, calibration_rounds=1)
     small = replace(task, profile=profile, studies=(ppo, once), only=("workers.grid_sac",), deadline=math.inf)

@@ -8,6 +8,7 @@ from dataclasses import replace
 from experiments.planning.page import MOST_FINDINGS
 from plots.estimates.fastest import Fastest
 from plots.estimates.losses import losses_in
+from plots.pages.standard import whole_runs
 from plots.pages.standard.groups import Group, unbeaten, why_undecided, work_factor
 from plots.pages.standard.losses import largest_loss_words, largest_losses
 from plots.pages.standard.notes import listed, titles
@@ -25,7 +26,7 @@ def _outcome(group: Group, race: Fastest, beat: str) -> str:
     if race.winner:
         return f"{names[0]} {beat} each of its rivals"
     if len(names) > 1:
-        choice = f"the simplest is {literal(group.known[race.simplest].title)}"
+        choice = f"the one to use is {literal(group.known[race.simplest].title)}"
         return f"{listed(names)} were tied, and no other configuration clearly {beat} these; {choice}"
     baseline = literal(group.known[race.speedup.baseline].title)
     return f"No configuration clearly {beat} {listed(names, 'or') or baseline}"
@@ -76,6 +77,9 @@ def _stopwatch_sentences(group: Group) -> Iterator[str]:
 
 def learning_sentences(group: Group) -> Iterator[str]:
     """The final results answer where no seed held a target."""
+    if group.times_whole_runs:
+        yield whole_runs.sentence(group)
+        return
     if group.has_stopwatch:
         yield from _stopwatch_sentences(group)
         return

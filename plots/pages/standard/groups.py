@@ -165,7 +165,12 @@ class Group:
 
     @property
     def has_stopwatch(self) -> bool:
-        return any(entry.quantity == "seconds_from_launch" for entry in self.declared)
+        return self.times_whole_runs or any(entry.quantity == "seconds_from_launch" for entry in self.declared)
+
+    @property
+    def times_whole_runs(self) -> bool:
+        """Whether its stopwatch times one seed, in rows that take turns."""
+        return any(entry.quantity == "whole_run_seconds" for entry in self.declared)
 
     @property
     def doubt_of_steps(self) -> str:

@@ -113,7 +113,7 @@ def _remarks(group: Group, cell: Cell) -> list[str]:
         "other length": group.is_users and has_return and run_traits.differ_in_length(cell.runs, baseline.runs),
         f"uneven steps: {step_times}": group.is_users and group.timed and uneven,
         "too few evaluations": "holds_target" in wanted and not held,
-        "seeds missed the target": held and held.value < 1,
+        "seeds missed the target": held and held.value < 1 and not group.times_whole_runs,
         "no return": "last_return" in wanted and not has_return and "last_error" not in cell.estimates,
         "repeated seed": has_return and len(run_traits.seeds_of(cell.runs)) < len(cell.runs),
         "final weights bitwise identical to the baseline's": (

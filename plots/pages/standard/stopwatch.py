@@ -14,6 +14,7 @@ from experiments.criteria.quantities import evaluation_returns, evaluation_times
 from plots.estimates.measured import Measured
 from plots.figures.canvas import open_canvas, plain_ticks
 from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label
+from plots.pages.standard import whole_runs
 from plots.pages.standard.figures import DASHES
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
@@ -24,6 +25,9 @@ from plots.render.text import literal
 
 _CURVE_POINTS = 200
 _TITLE_LETTERS = 36
+_SECONDS = ("launch_seconds", "run_seconds")
+_CAPTION_OF_SEEDS = "Each line is the median over the seeds, and ends when half of them have stopped."
+_CAPTION_OF_ONE_SEED = "Every line is the same seed. Modes with the same weights differ only in their seconds."
 _METHOD = (
     "The stopwatch runs from the launch to the end of the first of five evaluations in a row that reach the target. "
     "It includes the start-up and the evaluations. The rows take turns, seed by seed.",
@@ -122,34 +126,46 @@ def _draw_median(axes: Axes, cell: Cell, look: dict[str, Any]) -> None:
 
 def returns_figure(groups: Sequence[Group]) -> Figure:
     """A configuration has the same look in every panel."""
-    titles = list(dict.fromkeys(cell.title for group in groups for cell in group.having("launch_seconds")))
+    titles = list(dict.fromkeys(cell.title for group in groups for cell in group.having(*_SECONDS)))
+    has_seeds = not all(group.times_whole_runs for group in groups)
     colours = (BLACK, *PALETTE, GREY)
     columns = min(3, len(groups))
     rows = -(-len(groups) // columns)
     inches = (max(8.0, 4.2 * columns), 0.8 + 3.2 * rows)
     with open_canvas(f"{groups[0].study}.stopwatch", inches, nrows=rows, ncols=columns) as canvas:
         for axes, group in zip(canvas.panels, groups, strict=False):
-            cells = group.having("launch_seconds")
+            cells = group.having(*_SECONDS)
             for cell in cells:
                 index = titles.index(cell.title)
-                dashes = DASHES[index // len(colours) % len(DASHES)]
+                # The lines of one seed's exact modes lie almost on each other, so each has its own dashes.
+                dashes = DASHES[(index // len(colours) if has_seeds else index) % len(DASHES)]
                 _draw_median(axes, cell, {"color": colours[index % len(colours)], "linestyle": dashes})
             axes.axhline(cells[0].target or 0, color=GREY, linewidth=1, linestyle="dotted", label="target")
-            axes.set(
-                title=textwrap.fill(legend_label(group.title), _TITLE_LETTERS), xscale="log", ylabel="evaluation return"
-            )
+            axes.set(title=textwrap.fill(legend_label(group.title), _TITLE_LETTERS), ylabel="evaluation return")
             axes.set_xlabel(f"seconds from the launch, on {group.records.usable_cores} cores")
-            axes.xaxis.set_major_locator(LogLocator(subs=(1, 3)))
-            plain_ticks(axes.xaxis)
+            if has_seeds:
+                axes.set_xscale("log")
+                axes.xaxis.set_major_locator(LogLocator(subs=(1, 3)))
+                plain_ticks(axes.xaxis)
+            else:
+                axes.set_xlim(left=0)
         canvas.legend(columns=max(3, columns + 1))
-        caption = "Each line is the median over the seeds, and ends when half of them have stopped."
+        caption = _CAPTION_OF_SEEDS if has_seeds else _CAPTION_OF_ONE_SEED
         return canvas.figure(caption, "The return over seconds for each configuration", fit=True)
 
 
 def blocks(groups: Sequence[Group]) -> list[Block]:
     if not groups:
         return []
-    with_times = [group for group in groups if group.having("launch_seconds")]
-    figures = [returns_figure(with_times)] if with_times else []
-    tables = [table for part in _TABLES for table in _table(groups, part)]
-    return [*figures, *tables, MethodNotes(_METHOD)]
+    with_times = [group for group in groups if group.having(*_SECONDS)]
+    made: list[Block] = [returns_figure(with_times)] if with_times else []
+    if in_turns := [group for group in groups if group.times_whole_runs]:
+        notes = list(whole_runs.METHOD)
+        for group in in_turns:
+            made += [whole_runs.table(group), whole_runs.command(group)]
+            notes += whole_runs.digest_sentences(group)
+        made.append(MethodNotes(tuple(notes)))
+    if of_seeds := [group for group in groups if not group.times_whole_runs]:
+        made += [table for part in _TABLES for table in _table(of_seeds, part)]
+        made.append(MethodNotes(_METHOD))
+    return made

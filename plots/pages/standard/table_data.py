@@ -34,6 +34,7 @@ COMPARISONS_BY_TABLE = {
     "stopwatch_speedup": ("launch_seconds", "launch_speedup", "launch_throughput"),
     "stopwatch_convergence": ("held_steps", "held_share", "last_return"),
     "stopwatch_communication": ("step_bytes", "transfer_share", "waiting_share"),
+    "stopwatch_runs": ("run_seconds", "run_speedup", "run_limit", "run_steps", "transfer_share"),
     "transfer": (*(f"{kind}_milliseconds" for kind in TRAFFIC_KINDS), "transfer_share"),
 }
 

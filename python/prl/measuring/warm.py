@@ -7,6 +7,7 @@ import os
 import select
 import signal
 import tempfile
+import time
 from collections import Counter
 from collections.abc import Callable, Hashable, Sequence
 from contextlib import ExitStack
@@ -44,6 +45,16 @@ class WarmProgram(ExitStack):
         self._child: Child | None = None
         self._idle = False
         self._turns: Counter[Hashable] = Counter()
+        # Since its launch, the program has worked in these spans. Each is a Unix time and the seconds from then on.
+        self.spans: list[tuple[float, float]] = []
+        self._span_start = (0.0, 0.0)  # by the Unix clock and by the monotonic one
+
+    def _begin_span(self) -> None:
+        self._span_start = (time.time(), time.monotonic())
+
+    def _end_span(self) -> None:
+        started_at, begin = self._span_start
+        self.spans.append((started_at, time.monotonic() - begin))
 
     def start(self, command: Sequence[str]) -> None:
         """Launches the program anew, without waiting for it."""
@@ -56,6 +67,8 @@ class WarmProgram(ExitStack):
         self._jobs = self.enter_context((folder / "jobs").open("r+b", buffering=0))
         self._answers = self.enter_context((folder / "answers").open("r+b", buffering=0))
         settings = [f"{name}={folder}" for name in (FOLDER_VARIABLE, *_MPI_SESSION_VARIABLES)]
+        self.spans = []
+        self._begin_span()
         child = self.enter_context(Child(["env", *settings, *command], 0.0, self._interrupt))
         self.callback(self._let_end, child)
         self._child = child
@@ -72,6 +85,7 @@ class WarmProgram(ExitStack):
         assert self._child
         self._idle = False
         self._child.signal_all(signal.SIGCONT)
+        self._begin_span()
         self._jobs.write(json.dumps(job).encode() + b"\n")
 
     def await_answer(self, seconds: float, tick: Callable[[], None]) -> Any:
@@ -87,6 +101,7 @@ class WarmProgram(ExitStack):
                 self.close()
                 raise error
             tick()
+        self._end_span()
         self._child.signal_all(signal.SIGSTOP)
         self._idle = True
         return json.loads(line)
@@ -97,6 +112,7 @@ class WarmProgram(ExitStack):
         self._child.allow(seconds)
         if self._child.finish(tick) != 0:
             raise BenchmarkError(self._child.reason())
+        self._end_span()
 
     def turn(
         self,

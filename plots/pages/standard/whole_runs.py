@@ -1,0 +1,158 @@
+"""The part of the standard page for one seed's whole trainings, which took turns: a sentence and a table."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator
+from typing import Any
+
+from plots.estimates.measured import Measured
+from plots.pages.standard.groups import Cell, Group
+from plots.pages.standard.notes import listed
+from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
+from plots.pages.standard.tables import Column, estimate_column
+from plots.render.blocks import Row, Table, TableCommand
+from plots.render.formats import NOTHING, hundredths_with_interval, number, percent, whole
+from plots.render.text import literal
+from prl.modes import with_usual_spelling
+
+METHOD = (
+    "In a table of whole runs, every row trains the same seed until five evaluations in a row reach the target. The "
+    "rows stay alive and take short turns, so that they all meet the same states of the machine. A row's seconds are "
+    "the sum of its start-up, its turns and its exit. Its command is the one below the table, with the added options.",
+    "The speedup is the serial run's seconds over the row's. A single run has no interval. With several repetitions, "
+    "the seconds are geometric means, and the brackets hold 95 % intervals.",
+    "The limit by Amdahl's law assumes that a mode divides its parts of the serial run perfectly. Rollout workers "
+    "divide the collection and the evaluations, and `auto` also divides the learning. Communication is the share of "
+    "worker 0's training time that goes to transfers, without its waiting.",
+)
+# With four digits, the quotient of two times gives the speedup to its last digit.
+_DIGITS_OF_SECONDS = 4
+_COMMAND_LETTERS = 95
+
+
+def _share(estimate: Measured) -> str:
+    return percent(estimate.value) if estimate.value else NOTHING
+
+
+_COLUMNS: tuple[Column, ...] = (
+    estimate_column("seconds", "run_seconds", lambda seconds: number(seconds.value, _DIGITS_OF_SECONDS)),
+    estimate_column("speedup", "run_speedup", hundredths_with_interval),
+    estimate_column("limit by Amdahl's law", "run_limit", lambda limit: f"{limit.value:.2f}"),
+    estimate_column("steps", "run_steps", lambda steps: whole(steps.value)),
+    estimate_column("communication", "transfer_share", _share),
+)
+
+
+def _baseline(group: Group) -> Cell:
+    return (group.baselines or group.measured)[0]
+
+
+def _digests(cell: Cell) -> set[str]:
+    return {run.get("parameters_digest", "") for run in cell.runs.values()}
+
+
+def _has_other_weights(group: Group, cell: Cell) -> bool:
+    return bool(cell.runs) and len(_digests(cell) | _digests(_baseline(group))) > 1
+
+
+def _label(group: Group, cell: Cell) -> str:
+    marks = {"oversubscribed": cell.oversubscribed, "other weights": _has_other_weights(group, cell)}
+    if found := [mark for mark, applies in marks.items() if applies]:
+        return f"{cell.label} ({', '.join(found)})"
+    return cell.label
+
+
+def _added_options(group: Group, cell: Cell) -> str:
+    """The options that the row's command has beyond the baseline's."""
+    if cell.is_command or not cell.runs:
+        return NOTHING
+    ours, theirs = (group.records.plan["cells"][side.name]["options"] for side in (cell, _baseline(group)))
+    words = [word for name, value in ours.items() if theirs.get(name) != value for word in (f"--{name}", value)]
+    return literal(with_usual_spelling(shlex.join(words))) or NOTHING
+
+
+def table(group: Group) -> Table:
+    rows = []
+    fields = []
+    for cell in group.cells:
+        seconds, *others = (text(cell) for _, text in _COLUMNS)
+        label = literal(_label(group, cell))
+        rows.append(Row((label, seconds if cell.runs else "not run", *others, _added_options(group, cell))))
+        row: dict[str, object] = {"configuration": cell.study_label, "workers": cell.workers}
+        for comparison in COMPARISONS_BY_TABLE["stopwatch_runs"]:
+            row |= estimate_fields(comparison, cell.estimates.get(comparison))
+        fields.append(row | {"digest": " ".join(sorted(_digests(cell)))})
+    baseline = _baseline(group)
+    title = f"{literal(group.title)}: seed {baseline.configuration.get('seed')} trains in each mode"
+    if len(baseline.runs) > 1:
+        title += f", {len(baseline.runs)} times"
+    headings = ("mode", *(heading for heading, _ in _COLUMNS), "added options")
+    figures = frozenset(range(1, len(headings) - 1))
+    name = f"{group.study}.{group.name}.stopwatch_runs"
+    return Table(name, title, headings, tuple(rows), figures, frozenset({2}), data_table(fields))
+
+
+def _planned_run(group: Group) -> dict[str, Any]:
+    """The plan's entry of the baseline's first run."""
+    return next(run for run in group.records.plan["runs"] if run["cell"] == _baseline(group).name)
+
+
+def command(group: Group) -> TableCommand:
+    """The baseline's command, to which each row adds its options. Its lines fit a terminal."""
+    program, *words = shlex.split(with_usual_spelling(_planned_run(group)["command"]))
+    options = ["prl" if group.is_users and program == "build/prl" else shlex.quote(program)]
+    for word in words:
+        if word.startswith("--"):
+            options.append(shlex.quote(word))
+        else:
+            options[-1] += f" {shlex.quote(word)}"
+    lines = options[:1]
+    for option in options[1:]:
+        if len(lines[-1]) + len(option) < _COMMAND_LETTERS:
+            lines[-1] += f" {option}"
+        else:
+            lines[-1] += " \\"
+            lines.append(f"    {option}")
+    return TableCommand(tuple(map(literal, lines)))
+
+
+def _holds_target(group: Group) -> bool:
+    held = _baseline(group).estimates.get("held_share")
+    return bool(held and held.value == 1)
+
+
+def sentence(group: Group) -> str:
+    """One seed cannot rank modes that are close, so the sentence gives only the range of the speedups."""
+    baseline = _baseline(group)
+    seconds = number(baseline.estimates["run_seconds"].value)
+    run = f"The {literal(baseline.label)} run"
+    target = f"a return of {baseline.target:,g}"
+    if _holds_target(group):
+        text = f"{run} took {seconds} seconds to hold {target}"
+    else:
+        text = f"{run} **missed** {target} in its {seconds} seconds, so the rows compare whole runs"
+    parallel = group.having("run_speedup")
+    exact = [cell for cell in parallel if not _has_other_weights(group, cell)]
+    if not exact:
+        return f"{text}."
+    speedups = [cell.estimates["run_speedup"].value for cell in exact]
+    span = " to ".join(dict.fromkeys(f"{end:.2f}" for end in (min(speedups), max(speedups))))
+    if len(exact) < len(parallel):
+        return f"{text}; the modes that ended with bitwise its weights were {span} times as fast."
+    return f"{text}; the parallel modes were {span} times as fast, and all ended with bitwise the same weights."
+
+
+def digest_sentences(group: Group) -> Iterator[str]:
+    """How the baseline's weights compare with the stored ones, if the plan expects any."""
+    expected = _planned_run(group).get("expected")
+    if not expected:
+        return
+    digests = _digests(_baseline(group))
+    lead = f"The serial weights of {literal(group.title)} have the digest {literal(listed(sorted(digests)))}"
+    if digests == {expected["digest"]}:
+        yield f"{lead}, which is the stored one."
+    elif expected["may_differ"]:
+        yield f"{lead}, and not the stored one, because {literal(expected['may_differ'])}."
+    else:
+        yield f"**{lead}, and not the stored one.**"

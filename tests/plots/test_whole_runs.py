@@ -1,0 +1,110 @@
+"""A stopwatch whose rows take turns: its clock and its table, from real runs whose times are then scripted."""
+
+import csv
+import json
+import shutil
+from itertools import pairwise
+
+import pytest
+from matplotlib.figure import Figure
+from program import PRL
+
+from experiments import reproduce
+from experiments.criteria.quantities import evaluation_times, whole_run_seconds
+from plots.report import write_report
+
+STUDY = """
+[groups.pole]
+shows = ["stopwatch"]
+target_return = 5
+replicates = 2
+turn_rounds = 3
+options = { env = "CartPole-v1", hidden = [8], envs = 4, steps-per-round = 64, evaluate-every = 2, seed = 7 }
+
+[groups.pole.cells]
+serial = {}
+threads = { collect = "threads", workers = 2 }
+learners = { collect = "threads", workers = 2, agreement = "all-reduce" }
+"""
+SECONDS = {"serial": [10, 40], "threads": [8, 25], "learners": [5, 20]}
+
+
+@pytest.fixture(scope="module")
+def measured(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("whole_runs")
+    (folder / "timed.toml").write_text(STUDY)
+    arguments = ["--study", str(folder / "timed.toml"), "--output", str(folder / "out"), "--prl", str(PRL)]
+    assert reproduce.main(arguments) == 0
+    return folder / "out/records"
+
+
+def runs_in(records):
+    for run in json.loads((records / "plan.json").read_text())["runs"]:
+        path = records / run["record"]
+        yield run["cell"].removeprefix("timed.pole-"), run["replicate"], path, json.loads(path.read_text())
+
+
+@pytest.fixture
+def redraw(measured, tmp_path, monkeypatch):
+    """Each run works for SECONDS in two spans. Of those, it collects for 60 %, learns for 25 % and evaluates for 10 %."""
+    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+
+    def redrawn(repetitions, change=lambda record: None):
+        records = shutil.copytree(measured, tmp_path / "records")
+        for cell, replicate, path, record in list(runs_in(records)):
+            seconds = SECONDS[cell][replicate - 1]
+            record["turns"]["spans"] = [[0, 1], [1000, seconds - 1]]
+            record["seconds"] |= {"collect": 0.6 * seconds, "learn": 0.25 * seconds, "evaluate": 0.1 * seconds}
+            record["steps_per_second"] = record["counts"]["environment_steps"] / seconds
+            record["machine"]["usable_cores"] = 2
+            change(record)
+            path.write_text(json.dumps(record))
+            if replicate > repetitions:
+                path.unlink()
+        printed = write_report(records, tmp_path / "out")
+        (table,) = (tmp_path / "out/tables").rglob("*stopwatch_runs.csv")
+        return list(csv.DictReader(table.read_text().splitlines())), printed
+
+    return redrawn
+
+
+def test_no_two_runs_are_on_the_clock_at_once_and_each_clock_covers_all_work_of_its_run(measured):
+    records = [record for *_, record in runs_in(measured)]
+    spans = sorted(span for record in records for span in record["turns"]["spans"])
+    for (start, seconds), (next_start, _) in pairwise(spans):
+        assert start + seconds <= next_start + 1e-4
+    for record in records:
+        assert len(record["turns"]["spans"]) == record["turns"]["count"] + 2
+        work = sum(record["seconds"][phase] for phase in ("collect", "learn", "evaluate"))
+        assert work < evaluation_times(record)[-1] < whole_run_seconds(record)
+
+
+def test_the_clock_stands_still_between_a_runs_turns():
+    record = {"kind": "train", "turns": {"spans": [[100, 2], [200, 3], [300, 4]]}}
+    record["seconds"] = {"evaluated_at": [101, 202.5, 304]}
+    assert evaluation_times(record) == [1, 4.5, 9]
+    assert whole_run_seconds(record) == 9
+
+
+@pytest.mark.parametrize(("repetitions", "serial_seconds"), [(1, 10), (2, 20)])
+def test_the_speedup_is_the_ratio_of_the_two_times_and_one_run_has_no_interval(redraw, repetitions, serial_seconds):
+    (serial, *others), _ = redraw(repetitions)
+    assert float(serial["run_seconds"]) == pytest.approx(serial_seconds)
+    for row in others:
+        assert float(row["run_speedup"]) == pytest.approx(serial_seconds / float(row["run_seconds"]), rel=1e-4)
+        assert bool(row["run_speedup_low"]) == (repetitions > 1)
+
+
+def test_only_a_row_with_the_serial_weights_has_a_limit_by_amdahls_law(redraw):
+    (serial, threads, learners), printed = redraw(1)
+    assert float(threads["run_limit"]) == pytest.approx(1 / (0.6 / 2 + 0.25 + 0.1 / 2 + 0.05), rel=1e-4)
+    assert serial["digest"] == threads["digest"] != learners["digest"]
+    assert learners["run_limit"] == "" and printed.count("other weights") == 1
+
+
+def test_a_seed_that_misses_the_target_is_named_and_its_whole_runs_are_compared(redraw):
+    def miss(record):
+        record["curve"][-1]["evaluation_return"] = 0
+
+    (_, threads, _), printed = redraw(1, miss)
+    assert "missed" in printed and float(threads["run_speedup"]) == pytest.approx(10 / 8)
