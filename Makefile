@@ -1,5 +1,5 @@
 ## The four uses
-##   make reproduce PROFILE=quick        time the parallel modes in a few minutes, on one page
+##   make reproduce PROFILE=quick        time one whole training in each mode, in a few minutes
 ##   make reproduce                      measure everything, and write results/default/report.html
 ##   make bench [FILTER=regex]           run one benchmark or many, with a table, a figure and JSON
 ##   make plots [RESULTS=folder]         redraw a report's tables and plots from its records

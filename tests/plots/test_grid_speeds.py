@@ -67,8 +67,8 @@ def test_only_a_task_whose_serial_rounds_differ_between_machines_is_named(record
 @pytest.mark.parametrize(
     ("folder", "in_markdown", "in_html"),
     [
-        ("quick", "../reference/long_training/report.md", "../reference/long_training/report.md"),
-        ("reference/grid/studies", "../../long_training/report.md", "../../long_training/report.html"),
+        ("quick", "../reference/stopwatch/report.md", "../reference/stopwatch/report.md"),
+        ("reference/grid/studies", "../../stopwatch/report.md", "../../stopwatch/report.html"),
     ],
 )
 def test_a_page_among_the_results_links_to_the_stopwatch(folder, in_markdown, in_html):

@@ -46,7 +46,7 @@ def runs_in(records):
 
 @pytest.fixture
 def redraw(measured, tmp_path, monkeypatch):
-    """Each run works for SECONDS in two spans. Of those, it collects for 60 %, learns for 25 % and evaluates for 10 %."""
+    """Each run works for SECONDS, of which it collects for 60 %, learns for 25 % and evaluates for 10 %."""
     monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
 
     def redrawn(repetitions, change=lambda record: None):
