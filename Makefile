@@ -39,6 +39,7 @@
 ##
 ## Set-up is automatic: system packages come through apt-get; Python's and LibTorch go into .venv.
 ##   CMAKE_ARGS=...                      further arguments for CMake
+##   NINJA_ARGS=...                      further arguments for Ninja, such as "-k 0"
 ##   Torch_DIR=...                       your own LibTorch; or CMAKE_ARGS=-DCMAKE_PREFIX_PATH=...
 ##   PYTHON=...                          the Python that .venv is made with
 ##   JOBS=...                            how many compilers or tests run at a time
@@ -78,7 +79,7 @@ build_dir := $(if $(filter release,$(PRESET)),build,build-$(PRESET))
 python := .venv/bin/python
 # Two make commands may run side by side, as in .ci/run, but two builds in one folder would damage each other.
 one_build_at_a_time := flock $(build_dir)/build.lock
-ninja := $(one_build_at_a_time) ninja -C $(build_dir)
+ninja := $(one_build_at_a_time) ninja -C $(build_dir) $(NINJA_ARGS)
 setup_log := build/setup.log
 packages := build/packages.stamp
 python_packages := .venv/requirements.stamp .venv/import-path.stamp

@@ -102,7 +102,8 @@ def passes(command: Sequence[str]) -> bool:
     nice = ["nice"] if command[0] == "clang-tidy" else []
     result = subprocess.run([*nice, str(program), *command[1:]], cwd=ROOT, capture_output=True, text=True, check=False)
     if result.returncode != 0:
-        print(f"lint: {command[0]} failed\n{result.stdout}{result.stderr}", flush=True)
+        unit = f" on {command[-1]}" if command[0] == "clang-tidy" else ""
+        print(f"lint: {command[0]} failed{unit}\n{result.stdout}{result.stderr}", flush=True)
     return result.returncode == 0
 
 
