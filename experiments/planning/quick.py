@@ -1,4 +1,4 @@
-"""What the quick profile runs: the headline training, the rows behind the PPO report's tables, the grid, and the scaling curve."""
+"""What the quick profile runs: the headline, the rows behind the PPO report's tables, the grid and the curve."""
 
 from __future__ import annotations
 

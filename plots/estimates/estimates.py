@@ -21,7 +21,7 @@ from plots.estimates.missed import with_misses
 from plots.estimates.pairing import Runs, in_turns, learn_the_same, pairs_of, ratio_in_pairs
 from plots.estimates.quantities import bound_of, kind_of, quantity_of
 from plots.estimates.target_window import WINDOWED, Window, window_of
-from plots.records import Record, RecordSet
+from plots.records import RecordSet
 from plots.records.method import Method
 from prl.losses import ideal_speedup, losses_of
 from prl.measuring.estimates import ERROR, geometric_mean

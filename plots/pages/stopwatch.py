@@ -46,15 +46,15 @@ def missing_headline(records: RecordSet) -> list[Block]:
     return [Paragraph(f"**PPO on HalfCheetah-v5 was not timed:** {reason.rstrip('.')}.")] if reason else []
 
 
-def _answer(groups: list[Group]) -> Answer:
-    return Answer(tuple(f"**{literal(group.title)}:** {whole_runs.sentence(group)}" for group in groups))
+def _answer(group: Group) -> str:
+    return f"**{literal(group.title)}:** {whole_runs.sentence(group)}"
 
 
 def page_blocks(groups: list[Group]) -> list[Block]:
     """The answer, the return over seconds, and each training's table with its command."""
     if not groups:
         return []
-    blocks: list[Block] = [_answer(groups), returns_figure(groups)]
+    blocks: list[Block] = [Answer(tuple(map(_answer, groups))), returns_figure(groups)]
     notes = list(whole_runs.METHOD)
     for group in groups:
         blocks += [whole_runs.table(group), whole_runs.command(group)]
@@ -77,5 +77,5 @@ def screen_blocks(groups: list[Group]) -> list[Block]:
     """The same for a terminal, where each table follows its sentence."""
     blocks: list[Block] = []
     for group in groups:
-        blocks += [Paragraph(whole_runs.sentence(group)), whole_runs.table(group), whole_runs.command(group)]
+        blocks += [Paragraph(_answer(group)), whole_runs.table(group), whole_runs.command(group)]
     return blocks

@@ -95,7 +95,7 @@ def table(group: Group) -> Table:
 
 def _planned_run(group: Group) -> dict[str, Any]:
     """The plan's entry of the baseline's first run."""
-    return next(run for run in group.records.plan["runs"] if run["cell"] == _baseline(group).name)
+    return dict(next(run for run in group.records.plan["runs"] if run["cell"] == _baseline(group).name))
 
 
 def command(group: Group) -> TableCommand:
