@@ -8,6 +8,7 @@
 
 #include "runner/cli/add_option.hpp"
 #include "runner/cli/train_options.hpp"
+#include "runner/config/mode_descriptor.hpp"
 #include "runner/config/validation_parts.hpp"
 
 namespace prl {
@@ -41,6 +42,16 @@ void warn_of_left_out_options(const CleanRlOptions& options, RunConfiguration& c
   }
 }
 
+void warn_of_undivided_rollouts(int count, const TrainOptions& options, RunConfiguration& c) {
+  const long shards = std::max(1, options.shards.value_or(mode_of(c).default_shards));
+  const long parts = count * shards;
+  if (c.environments % parts == 0) return;
+  c.warnings.push_back(
+      fmt::format("an LSTM's minibatches are whole rollouts, so {} environments cannot fill {} equal minibatches: "
+                  "give --num-envs {} or a multiple of it",
+                  c.environments, count, parts));
+}
+
 void set_number_of_minibatches(int count, const TrainOptions& options, RunConfiguration& c) {
   auto* const ppo = std::get_if<PpoSetting>(&c.rule);
   if (ppo == nullptr) throw UsageError(fmt::format("--num-minibatches is no setting of {}: omit it", c.algorithm()));
@@ -54,6 +65,7 @@ void set_number_of_minibatches(int count, const TrainOptions& options, RunConfig
     return;
   }
   ppo->minibatch = size;
+  if (c.network.recurrent) return warn_of_undivided_rollouts(count, options, c);
   if (c.steps_per_round % size == 0) return;
   c.warnings.push_back(
       fmt::format("--num-minibatches {} does not divide the {} steps of a round: CleanRL adds a short minibatch, and "
@@ -72,6 +84,14 @@ void warn_of_ppo_differences(const RulePreset& preset, const TrainOptions& optio
         fmt::format("prl keeps minibatches of {0} samples when --num-envs or --num-steps change a round, whereas "
                     "CleanRL keeps {1} minibatches: for CleanRL's updates give --num-minibatches {1}",
                     ppo.minibatch, their_minibatches));
+  }
+  const int wanted = options.cleanrl.num_minibatches.value_or(their_minibatches);
+  const bool sized_by_batch = options.written.contains("--batch-size") && !options.given.contains("--minibatch");
+  if (sized_by_batch && ppo.minibatch != c.steps_per_round / wanted) {
+    c.warnings.push_back(
+        fmt::format("--batch-size {} is the size of a minibatch, as in Stable-Baselines3, whereas CleanRL's is the "
+                    "whole round: for CleanRL's updates give --num-minibatches {} instead",
+                    ppo.minibatch, wanted));
   }
   const float weight = ppo.loss.value_coefficient;
   if (options.written.contains("--vf-coef") && !options.written.contains("--value-coefficient") && weight > 0.0F) {
@@ -118,11 +138,14 @@ std::vector<std::string> with_values_of_switches(std::vector<std::string> words)
                                           "--capture-video",       "--save-model", "--upload-model"};
   const std::string negation = "--no-";
   for (std::size_t i = 0; i < words.size(); ++i) {
-    const std::string word = plain_words(words[i]);
+    const std::string word = plain_words(words[i].substr(0, words[i].find('=')));
     const bool negated = word.starts_with(negation);
     const std::string name = negated ? "--" + word.substr(negation.size()) : word;
-    const bool has_value = i + 1 < words.size() && !words[i + 1].starts_with("--");
-    if (switches.contains(name) && !has_value) words[i] = name + (negated ? "=false" : "=true");
+    if (!switches.contains(name)) continue;
+    const bool value_follows = i + 1 < words.size() && !words[i + 1].starts_with("--");
+    const bool has_value = value_follows || words[i].find('=') != std::string::npos;
+    require(!negated || !has_value, fmt::format("{} takes no value: give it alone, or {} true or false", word, name));
+    if (!has_value) words[i] = name + (negated ? "=false" : "=true");
   }
   return words;
 }

@@ -62,6 +62,19 @@ Words with_empty_values(const Words& words) {
   return split;
 }
 
+// CleanRL and Stable-Baselines3 write None for a PPO without a KL limit. The parser wants a number, as TRPO does.
+void drop_target_kl_of_none(Words& words) {
+  std::map<std::string, std::string> last;
+  for (const auto& [name, value] : options_in(words)) last[name] = plain_words(value);
+  if (last["--target-kl"] != "none" || last["--algorithm"] == "trpo") return;
+  Words kept;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    if (name_in(words[i]) != "--target-kl") kept.push_back(words[i]);
+    if (words[i] == "--target-kl") ++i;  // its value is the next word
+  }
+  words = kept;
+}
+
 // Reads one setting from the command line or a --config file, before the command's options are known.
 std::string early_value(const Words& arguments, const std::string& setting) {
   std::string typed;
@@ -101,6 +114,7 @@ Words from_all_sources(const Words& arguments, const Words& known) {
     const Words resumed = resumed_options(header, {given.rbegin(), given.rend()});
     words.insert(words.begin() + 1, resumed.begin(), resumed.end());
   });
+  if (words.front() == "train") drop_target_kl_of_none(words);
   return with_empty_values(words);
 }
 

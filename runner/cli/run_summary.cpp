@@ -42,11 +42,13 @@ std::string return_text(const TrainingResult& result) {
 }
 
 std::string target_text(const RunConfiguration& c, const TrainingResult& result) {
+  const std::string warmup =
+      result.warmup_steps > 0 ? fmt::format(" ({} of them in the untimed warm-up)", result.warmup_steps) : "";
   if (const CurvePoint* const held = point_that_holds_target(c, result.curve)) {
-    return fmt::format("held after {} steps and {:.3f} s of training", held->steps, held->seconds);
+    return fmt::format("held after {} steps{} and {:.3f} s of training", held->steps, warmup, held->seconds);
   }
-  return fmt::format("not reached by {} evaluations in a row, after {} steps and {:.3f} s of training",
-                     kEvaluationsInARow, result.warmup_steps + result.environment_steps, result.sum().total());
+  return fmt::format("not reached by {} evaluations in a row, after {} steps{} and {:.3f} s of training",
+                     kEvaluationsInARow, result.warmup_steps + result.environment_steps, warmup, result.sum().total());
 }
 
 std::string network_text(const NetworkSpec& network) {

@@ -33,6 +33,9 @@ void validate_counts(const RunConfiguration& c) {
   require_positive("evaluation-threads", c.evaluation.threads);
   require(c.warmup_rounds >= 0, "--warmup-rounds is negative: give 0 or more");
   require(c.evaluation.every_rounds >= 0, "--evaluate-every is negative: give 0 (never) or a number of rounds");
+  require(!c.evaluation.stop_at_return || c.evaluation.every_rounds > 0 || c.checkpoint.resume.empty(),
+          "--stop-at-return needs evaluations, and a resumed run cannot add them: omit it, or start a new run with "
+          "--evaluate-every");
   require(
       !c.evaluation.stop_at_return || (c.evaluation.every_rounds > 0 && std::isfinite(*c.evaluation.stop_at_return)),
       "--stop-at-return needs a finite number, and evaluations: give --evaluate-every");

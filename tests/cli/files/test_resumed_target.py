@@ -2,7 +2,7 @@
 
 import checkpoint_file
 import pytest
-from program import ROOT, read_json, run, train
+from program import ROOT, expect_usage_error, read_json, run, train
 
 # Every policy reaches this target, so the uncut run ends after 10 rounds.
 STOP = "--env CartPole-v1 --rounds 30 --evaluate-every 2 --evaluation-episodes 2 --stop-at-return 1"
@@ -116,3 +116,14 @@ def test_a_python_environment_keeps_its_options(tmp_path):
     options = checkpoint_file.read(tmp_path / "kept").header["options"]
     keys = ("log_info", "env_timeout", "evaluation_instances", "first_worker_index")
     assert [options[key] for key in keys] == ["won", 77, 2, 5]
+
+
+def test_a_lower_target_was_held_where_a_run_with_that_target_stops(tmp_path):
+    train(tmp_path, STOP, "--stop-at-return 501 --stop-after 14 --checkpoint kept")
+    lowered = record_of(tmp_path, "--resume kept --stop-at-return 1")
+    assert lowered["target"]["steps"] == train(tmp_path, STOP)["target"]["steps"]
+
+
+def test_a_run_without_evaluations_cannot_get_a_target(tmp_path):
+    train(tmp_path, "--env CartPole-v1 --rounds 2 --stop-after 1 --checkpoint kept")
+    expect_usage_error(run(["train", "--resume", "kept", "--stop-at-return", "5"], tmp_path), "new run")

@@ -48,7 +48,7 @@ def test_the_summary_and_the_record_say_when_the_target_was_held(tmp_path, round
     fifth = [point for point in record["curve"] if "evaluation_return" in point][4]
     seconds = pytest.approx(fifth["seconds"], abs=1e-8)
     assert record["target"] == {"return": 1, "held": True, "steps": fifth["steps"], "seconds": seconds}
-    assert f"held after {fifth['steps']} steps" in line
+    assert f"held after {fifth['steps']} steps" in line and "warm-up" in line
     assert record["warnings"] == []
 
 
@@ -63,3 +63,5 @@ def test_a_run_with_too_few_evaluations_warns(tmp_path, rounds, every):
     _, record = summary_and_record(tmp_path, f"--rounds {rounds} --evaluate-every {every} --stop-at-return 1")
     (warning,) = record["warnings"]
     assert "--evaluate-every" in warning and not record["target"]["held"]
+    assert f"{4 * every + 1} rounds" in warning
+    assert ("not steps" in warning) == (every > rounds)

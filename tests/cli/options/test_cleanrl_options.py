@@ -166,3 +166,28 @@ def test_a_bad_value_is_refused_by_its_name(tmp_path, options):
 
 def test_python_knows_the_spellings():
     assert [name_of(word) for word in ("--env-id", "--clip-coef=0.1")] == ["--env", "--clip"]
+
+
+def test_a_batch_size_warns_that_cleanrls_is_the_whole_round(tmp_path):
+    options = f"{CARTPOLE} --num-envs 16 --batch-size 2048 --rounds 1"
+    assert record_of(tmp_path, options)["counts"]["updates"] == 4
+    assert with_the_advice_followed(tmp_path, options)["counts"]["updates"] == 16
+
+
+def test_an_lstm_warns_of_more_minibatches_than_rollouts(tmp_path):
+    options = f"{CARTPOLE} --num-minibatches 8 --recurrent lstm --num-steps 8 --rounds 1"
+    (warning,) = record_of(tmp_path, options)["warnings"]
+    assert "--num-envs 8" in warning
+    record = record_of(tmp_path, f"{options} --num-envs 8")
+    assert (record["counts"]["updates"], record["warnings"]) == (32, [])
+
+
+@pytest.mark.parametrize("option", ["--target-kl None", "--target-kl 0.1 --target_kl=None"])
+def test_only_ppo_may_have_no_kl_limit(tmp_path, option):
+    assert record_of(tmp_path, f"{CARTPOLE} {option} --rounds 1")["warnings"] == []
+    expect_usage_error(run(f"train --algorithm trpo {option}".split(), tmp_path), "--target-kl")
+
+
+@pytest.mark.parametrize("option", ["--no-anneal-lr=True", "--no-anneal-lr False"])
+def test_a_negated_switch_takes_no_value(tmp_path, option):
+    expect_usage_error(run(["train", *option.split()], tmp_path), "no value")
