@@ -19,7 +19,7 @@ _SHORTEST_IN_WHOLE_SECONDS = 50
 _LEAST_CLOCK_SHARE = 0.5
 _LEAST_RUN_SHARE = 0.02  # A column of minutes spans at most a sixtieth of the run's seconds.
 _SAME_CLOCK_SHARE = 0.98  # Two columns whose spans agree this well are one clock, rounded differently.
-_LEAST_SHARE_OF_SECTION = 0.9  # A column like collect/time that spans less than this times only one phase.
+_WHOLE_CLOCK_SHARE = 0.9  # A column that spans less of the writing time than this may time only one phase.
 
 
 class Length(NamedTuple):
@@ -86,6 +86,7 @@ def _counted_by(counter: str, table: Table, lengths: list[Length], run_seconds: 
     for row, count, seconds in zip(rows, counts, _writing_times(rows, counts, lengths), strict=True):
         if seconds <= run_seconds:
             reports.add_row(count, seconds, row.cells)
+            reports.note_mode(row.cells)
     return reports
 
 
@@ -127,13 +128,20 @@ def _choose_clock(reports: Reports, seconds_tag: str, run_seconds: float) -> str
         names = " and ".join(f"{name} ({span:.3g} s)" for name, span in spans.items())
         question = f"the columns {names} may each be its clock: give --seconds-tag one of them"
         reports.question = "; ".join(filter(None, [reports.question, question]))
-    elif "/" in longest and spans[longest] < _LEAST_SHARE_OF_SECTION * _writing_span(reports.series[longest]):
-        reports.warnings.append(
-            f"its column {longest} covers only a part of the time, so its rows are timed as they were written: "
-            "--seconds-tag makes a column the clock"
-        )
-        return ""
     return longest
+
+
+def _checked_clock(reports: Reports, clock: str, is_trusted: bool) -> str:
+    """Warns if the column covers only a part of the writing time. The result is then '', unless it is trusted."""
+    points = reports.series[clock]
+    if not 0 <= _span(points) < _WHOLE_CLOCK_SHARE * _writing_span(points):
+        return clock
+    outcome = "the speed leaves out the rest" if is_trusted else "its rows are timed as they were written"
+    reports.warnings.append(
+        f"its column {clock} covers under {_WHOLE_CLOCK_SHARE:.0%} of the time in which its rows were written, "
+        f"so {outcome}: --seconds-tag chooses the column of the seconds so far"
+    )
+    return clock if is_trusted else ""
 
 
 def reports_of(table: Table, lengths: list[Length], file_name: str, seconds_tag: str, run_seconds: float) -> Reports:
@@ -143,6 +151,11 @@ def reports_of(table: Table, lengths: list[Length], file_name: str, seconds_tag:
         for name in ("mean", "median"):
             reports.series[f"eval/{name}"] = reports.series.pop(name, [])
     clock = _choose_clock(reports, seconds_tag, run_seconds)
+    if clock:
+        # The writing times of a file that grew in a few large pieces are no better than the column.
+        is_buffered = 2 * len(lengths) < len(reports.counts)
+        clock = _checked_clock(reports, clock, is_trusted=bool(seconds_tag) or clock == "seconds" or is_buffered)
+    reports.seconds_tag = clock
     reports.series["seconds"] = reports.series[clock] if clock else []
     reports.source = f"the column {reports.steps_tag} of {file_name}"
     if clock:

@@ -211,6 +211,10 @@ def figures_of(reports: Reports, run_seconds: float, was_stopped: bool, return_t
     if not 0 < speed < math.inf:
         raise ValueError("no time passed between its reports: report the seconds since the training began")
     tag = reports.return_tag(return_tag)
+    if sum(tag in tags for tags in reports.tags_by_mode.values()) > 1:
+        reports.warnings.append(
+            f"its returns mix rows that are marked as training and as evaluation: log only one kind under {tag}"
+        )
     are_events = not reports.are_printed and not reports.is_monitor
     warm_up = _start_of_warm_up(points, reports.series[tag]) if are_events else None
     start_up = warm_up or max(0.0, points[0].seconds - points[0].steps / speed)

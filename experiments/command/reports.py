@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import glob
 import heapq
 import json
 import math
@@ -10,7 +11,7 @@ import re
 import struct
 from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from itertools import pairwise
@@ -39,7 +40,8 @@ _MOST_POINTS = 100_000
 _MOST_TAGS = 12
 _COLOUR = re.compile(r"\x1b\[[\d;]*m")
 _THOUSANDS = re.compile(r"-?[1-9]\d{0,2}([,'\s]\d{3})+(\.\d*)?")
-_EVALUATION = re.compile("(?i:(?<![a-z])(eval|test|valid))|Eval|Test")
+_EVALUATION = re.compile("(?i:(?<![a-z])(eval|test|valid|val(?![a-z])))|Eval|Test")
+_MODE = re.compile("(?i)(?P<training>train(ing)?)|(?P<evaluation>eval(uation)?|test(ing)?|val(id|idation)?)")
 _JSON = json.JSONDecoder(parse_int=float)
 _OBJECT_START = re.compile(r'\{\s*"')
 _QUOTED_CHARACTERS = 120
@@ -68,6 +70,10 @@ class Reports:
     first_unread: str = ""
     latest_keys: frozenset[str] = frozenset()  # of the JSON lines that make up the latest report
     file: str = ""  # the file of the returns, as --log-file would name it
+    is_evaluation: bool = False  # whether the file's path says that it holds evaluations
+    seconds_tag: str = ""  # the column that times the rows of a progress file
+    repeated_columns: set[str] = field(default_factory=set)  # names of several columns whose values differ
+    tags_by_mode: dict[str, set[str]] = field(default_factory=dict)  # of rows that say "train" or "eval" in a cell
     question: str = ""  # what the user must settle before this log can be used
     may_be_rounded: bool = False  # whether its returns may have only three digits, as in 4.8e+03
     not_numbers: dict[str, str] = field(default_factory=dict)  # by tag, the first value that was no number
@@ -99,6 +105,12 @@ class Reports:
                 if key in _CLOCK_TAGS:
                     self.clock = key
 
+    def note_mode(self, cells: Mapping[str, Any]) -> None:
+        for value in cells.values():
+            if isinstance(value, str) and (mode := _MODE.fullmatch(value)):
+                tags = self.tags_by_mode.setdefault("training" if mode["training"] else "evaluation", set())
+                tags.update(key for key, cell in cells.items() if cell not in (None, "", "None"))
+
     def note_unread(self, line: str) -> None:
         self.unread_lines += 1
         self.first_unread = self.first_unread or printable(line.expandtabs(1))[:_QUOTED_CHARACTERS]
@@ -115,7 +127,7 @@ class Reports:
     def add_lines(self, return_tag: str, lines: bytes, seconds: float) -> None:
         if self.steps_tag.encode() not in lines:
             return
-        wanted = {"seconds", "communication_seconds", return_tag, *RETURN_TAGS}
+        wanted = {key.lower() for key in ("seconds", "communication_seconds", return_tag, *RETURN_TAGS)}
         for line in text_lines(lines):
             # Ranks that print at the same time can put several reports on one line.
             rest = line
@@ -124,7 +136,8 @@ class Reports:
                     report, end = _JSON.raw_decode(rest, start.start())
                     rest = rest[end:]
                     if report.get(self.steps_tag) is not None:
-                        cells = {key: report[key] for key in report.keys() & wanted}
+                        cells = {key: report[key] for key in report if key.lower() in wanted}
+                        self.note_mode(report)
                         self.add_row(number_in(report[self.steps_tag]), seconds, cells)
                         self._join_parts(frozenset(() if "evaluation_return" in report else report))
             if re.search("[{}]", rest) and re.search(rf"""["'{{]{re.escape(self.steps_tag)}["':][^}}]""", rest):
@@ -146,7 +159,7 @@ class Reports:
         return self.named(chosen) or next(iter(usual), "")
 
     def return_kind(self, tag: str) -> str:
-        return "evaluation" if _EVALUATION.search(tag) or is_evaluation_file(self.file) else "training"
+        return "evaluation" if _EVALUATION.search(tag) or self.is_evaluation else "training"
 
     def offered(self, likely: str) -> str:
         """Some tags for a message, beginning with those that match the regular expression."""
@@ -154,13 +167,27 @@ class Reports:
         return ", ".join(sorted(tags, key=lambda tag: not re.search(likely, tag.lower()))[:_MOST_TAGS])
 
 
-def is_evaluation_file(file: str) -> bool:
-    """A folder must be named like eval, since people also give a whole run a name like test."""
-    *folders, name = file.split("/")
-    if any(re.fullmatch("(?i)eval(uation)?s?", folder) for folder in folders):
-        return True
+def is_evaluation_file(path: Path, root: Path) -> bool:
+    for folder in path.relative_to(root).parents:
+        if re.fullmatch("(?i)eval(uation)?s?([_-]?logs?)?", folder.name):
+            return True
+        # People also give a whole run a name like test, so such a folder needs a counterpart.
+        has_counterpart = any((root / folder.parent / name).is_dir() for name in ("train", "training"))
+        if has_counterpart and _MODE.fullmatch(folder.name) and _EVALUATION.search(folder.name):
+            return True
     # The name of an event file has that of the host.
-    return bool(_EVALUATION.search(name)) and not re.search("(?i)train|tfevents", name)
+    return bool(_EVALUATION.search(path.name)) and not re.search("(?i)train|tfevents", path.name)
+
+
+def matches_whole(path: Path, root: Path, log_file: str) -> bool:
+    return bool(log_file) and (path == root / log_file or path.match(os.path.join(glob.escape(str(root)), log_file)))
+
+
+def selected(paths: Iterable[Path], root: Path, log_file: str) -> list[Path]:
+    """The files whose whole path below the root matches --log-file, or else those whose path ends in a match."""
+    paths = sorted(paths)
+    whole = [path for path in paths if matches_whole(path, root, log_file)]
+    return whole or [path for path in paths if path.match(log_file or "*")]
 
 
 def text_lines(lines: bytes) -> list[str]:
@@ -283,13 +310,14 @@ def read_events(
     pieces = []
     warnings: list[str] = []
     # Some file systems round a file's time down to a second or two.
-    for path in changed_files(root, started_at - 2, "tfevents"):
+    for path in selected(changed_files(root, started_at - 2, "tfevents"), root, log_file):
         writer = _WRITER.search(path.name)
         is_foreign = processes and writer and int(writer[1]) not in processes
-        if is_foreign or not path.match(log_file or "*"):
+        if is_foreign:
             continue
         file = str(path.relative_to(root))
         pieces.append(Reports(are_printed=False, warnings=warnings, unit=UNKNOWN_UNIT, file=file))
+        pieces[-1].is_evaluation = is_evaluation_file(path, root)
         for event in _events(path, warnings):
             # TensorFlow gives a file's first event a time in whole seconds.
             if event.wall_time < (math.floor(started_at) if event.file_version else started_at):
@@ -315,6 +343,7 @@ def read_events(
         raise ValueError(warnings[-1])
     reports = replace(joined(pieces, "event files", [clock, returns]), clock=clock, source=clock)
     reports.file = next((piece.file for piece in pieces if piece.series[returns]), "")
+    reports.is_evaluation = next((piece.is_evaluation for piece in pieces if piece.series[returns]), False)
     for tag in (returns, counter) if counter else ():
         reports.series[tag] = list(_recounted(found.series[tag], found.series[counter]))
     return reports

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import glob
 import os
 import re
 import shlex
@@ -46,7 +47,7 @@ def _parse_arguments() -> argparse.Namespace:
     parser.add_argument("--returns", default="")
     parser.add_argument("--steps-tag", default="")
     parser.add_argument("--seconds-tag", default="")
-    parser.add_argument("--log-file", type=lambda name: name.removeprefix("{output}/"), default="")
+    parser.add_argument("--log-file", default="")
     parser.add_argument("--steps-factor", type=steps_factor)
     parser.add_argument("--pattern", type=re.compile)
     return parser.parse_args()
@@ -76,6 +77,14 @@ def _traceback(launch: Launch) -> str:
     return printable(last)[:_MOST_CHARACTERS]
 
 
+def _anchored(log_file: str, output: Path) -> str:
+    """The pattern with the full path in place of a leading {output}/ or ./."""
+    for prefix, root in (("{output}/", output), ("./", Path.cwd())):
+        if log_file.startswith(prefix):
+            return os.path.join(glob.escape(str(root)), log_file.removeprefix(prefix))
+    return log_file
+
+
 def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[Launch, Reports]:
     printed = Reports(steps_tag=options.steps_tag or "steps")
     tables = PrintedTables(options.steps_tag)
@@ -88,8 +97,9 @@ def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[L
             tables.add_lines(lines, seconds)
 
     launch = Launch(on_lines)
-    own_files = ProgressFiles(output, launch.started_at, options.log_file)
-    other_files = ProgressFiles(Path.cwd(), launch.started_at, options.log_file)
+    log_file = _anchored(options.log_file, output)
+    own_files = ProgressFiles(output, launch.started_at, log_file, "{output}/")
+    other_files = ProgressFiles(Path.cwd(), launch.started_at, log_file, "./", skipped=output)
     watchers = [own_files.search, own_files.measure, other_files.search, other_files.measure]
     launch.run(words, options.run_seconds, watchers)
     for stream, tail in launch.tails.items():
@@ -97,7 +107,7 @@ def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[L
     if launch.status:
         ending = f"status {launch.status}" if launch.status > 0 else f"signal {-launch.status}"
         raise ValueError(f"it ended with {ending}: {_last_words(launch)}")
-    events = partial(read_events, steps_tag=options.steps_tag, log_file=options.log_file)
+    events = partial(read_events, steps_tag=options.steps_tag, log_file=log_file)
     window = (launch.started_at, launch.seconds, options.return_tag)
     file_options = (options.steps_tag, launch.seconds, launch.status is None, options.seconds_tag)
     readers: list[Reader] = [
@@ -110,7 +120,10 @@ def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[L
     if options.steps_tag and not reports.counts:
         reports.warnings.append(f"no count was found under the name {options.steps_tag}")
     if options.log_file and not reports.counts:
-        reports.warnings.append(f"it wrote no log that matches --log-file {options.log_file}")
+        if names := " and ".join((own_files.names() | other_files.names()).values()):
+            reports.warnings.append(f"prl found no table with a header and a column of steps in {names}")
+        else:
+            reports.warnings.append(f"it wrote no log that matches --log-file {options.log_file}")
     if options.seconds_tag and not (reports.file and reports.are_printed):
         reports.warnings.append(f"--seconds-tag names a column of a progress file, but prl read {reports.source}")
     settle_unit(reports, bool(options.steps_tag or options.pattern), options.steps_factor, options.workers)

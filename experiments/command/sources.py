@@ -12,6 +12,7 @@ from experiments.command.reports import KNOWN, SB3_STEPS, STATED, Point, Reports
 from prl.records import REPEATED_COUNTS, UNKNOWN_UNIT
 
 Reader = Callable[[], Iterable[Reports | None]]
+_RETURN_LIKE = re.compile("(?i)return|rew|score")
 
 
 def _preference(log: Reports, return_tag: str) -> tuple[bool, bool, bool]:
@@ -26,6 +27,21 @@ def _content(log: Reports, return_tag: str) -> tuple[str, list[tuple[float, str]
     return log.return_kind(tag), values
 
 
+def _is_progress_file(log: Reports) -> bool:
+    return bool(log.file) and (log.are_printed or log.is_monitor)
+
+
+def _passed_over(best: Reports, logs: Sequence[Reports], return_tag: str) -> list[Reports]:
+    """The other progress files that may hold returns, if the best log is a progress file too."""
+    if not _is_progress_file(best):
+        return []
+    # Stable-Baselines3's progress.csv sums up its monitor files.
+    sums_up_monitors = best.steps_tag == SB3_STEPS
+    others = [log for log in logs if _is_progress_file(log) and not (log.is_monitor and sums_up_monitors)]
+    others = [log for log in others if _content(log, return_tag) != _content(best, return_tag)]
+    return [log for log in others if log.return_tag(return_tag) or any(map(_RETURN_LIKE.search, log.series))]
+
+
 def _check_one_reading(best: Reports, siblings: Sequence[Reports], return_tag: str) -> None:
     """Raises ValueError if another file that the same reader found fits as well, or another column."""
     rivals = [log for log in siblings if log.file and _preference(log, return_tag) == _preference(best, return_tag)]
@@ -34,6 +50,9 @@ def _check_one_reading(best: Reports, siblings: Sequence[Reports], return_tag: s
         raise ValueError(f"the files {names} may each be its log: give --log-file one of them")
     if best.question:
         raise ValueError(f"in {best.file}, {best.question}")
+    if repeated := best.repeated_columns & {best.steps_tag, best.seconds_tag, best.return_tag(return_tag)} - {""}:
+        names = " and ".join(sorted(repeated))
+        raise ValueError(f"in {best.file}, columns that differ share the name {names}: give each its own name")
 
 
 def best_source(printed: Reports, readers: Sequence[Reader], return_tag: str) -> Reports:
@@ -57,7 +76,13 @@ def best_source(printed: Reports, readers: Sequence[Reader], return_tag: str) ->
     if not usable:
         return max(found, key=lambda log: (len(log.counts), log.unread_lines))
     best = max(usable, key=lambda log: _preference(log, return_tag))
-    _check_one_reading(best, next(logs for logs in usable_by_reader if best in logs), return_tag)
+    siblings = next(logs for logs in usable_by_reader if best in logs)
+    others = _passed_over(best, usable, return_tag)
+    # A file of evaluations does not win merely by its folder.
+    _check_one_reading(best, [best, *others] if best.is_evaluation and others else siblings, return_tag)
+    if others:
+        names = " and ".join(log.file for log in others)
+        best.warnings.append(f"prl read {best.file} and passed over {names}: --log-file chooses the log")
     # Another log of the same run proves the unit if it has the same counts.
     totals = [log for log in usable if log.unit == KNOWN and not _arrives_for_each_worker(log, None)]
     if any(len(best.counts ^ log.counts) <= 1 for log in totals):

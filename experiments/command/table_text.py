@@ -35,6 +35,7 @@ class Table:
     columns: list[str] = field(default_factory=list)
     counters: list[str] = field(default_factory=list)  # the columns that may hold the steps
     is_monitor: bool = False  # whether it is a monitor.csv of Stable-Baselines3, with a row for each episode
+    repeated_columns: set[str] = field(default_factory=set)  # names of several columns whose values differ
     rows: list[Row] = field(default_factory=list)
     unread: list[str] = field(default_factory=list)  # lines that look like rows but are damaged
 
@@ -116,6 +117,9 @@ def read_table(lines: list[str], steps_tag: str) -> Table:
         fills_columns = len(cells) >= sum(map(bool, table.columns)) and not any(cells[len(table.columns) :])
         if fills_columns and any(math.isfinite(number_in(count)) for count in counts):
             table.rows.append(Row(end, row))
+            if len(row) < len(table.columns):
+                pairs = zip(table.columns, cells, strict=False)
+                table.repeated_columns.update(name for name, cell in pairs if cell != row[name])
         elif header := _header(text, steps_tag):
             if (header.separator, header.columns) != (table.separator, table.columns):
                 has_decimal_commas = _has_decimal_commas(lines[end:], header)

@@ -2,14 +2,16 @@
 
 import os
 import re
+from pathlib import Path
 
 import pytest
-from test_command_logs import ITERATIONS, TABLE, assert_right, figures, returns
+from test_command_logs import ITERATIONS, TABLE, assert_right, figures, lines, returns
 from test_command_reports import LAUNCH, write_events
 
 from experiments.command.printed import PrintedTables, add_matches
 from experiments.command.progress_files import ProgressFiles
 from experiments.command.reports import Reports, read_events
+from experiments.command.run import _anchored
 from experiments.command.sources import best_source
 from prl.records import has_unit
 
@@ -54,11 +56,14 @@ def test_two_columns_of_one_clock_need_no_option(tmp_path):
     assert_right(read(tmp_path, log, flushes=False))
 
 
+@pytest.mark.parametrize("name", ["collect/time", "time"])
 @pytest.mark.parametrize("share", [0.4, 0.6, 0.8])
-def test_the_timer_of_a_phase_is_no_clock_even_if_it_is_the_only_one(tmp_path, share):
-    log = {"a.csv": ("steps,return,collect/time\n", lambda n: f"{n}000,{n}.5,{share * n}\n")}
+def test_the_timer_of_a_phase_is_no_clock_even_if_it_is_the_only_one(tmp_path, share, name):
+    log = {"a.csv": (f"steps,return,{name}\n", lambda n: f"{n}000,{n}.5,{share * n}\n")}
     assert_right(read(tmp_path, log))
-    assert read(tmp_path, log, seconds_tag="collect/time")["steps_per_second"] == pytest.approx(1000 / share)
+    named = read(tmp_path, log, seconds_tag=name)
+    assert named["steps_per_second"] == pytest.approx(1000 / share)
+    assert name in named["warnings"][0]
 
 
 @pytest.mark.parametrize("flushes", [True, False])
@@ -81,7 +86,14 @@ def test_two_rising_counts_are_both_named_unless_they_are_equal(tmp_path):
 
 @pytest.mark.parametrize(
     ("training", "evaluation"),
-    [("train.csv", "eval.csv"), ("log.csv", "test_log.csv"), ("train/progress.csv", "eval/progress.csv")],
+    [
+        ("train.csv", "eval.csv"),
+        ("log.csv", "test_log.csv"),
+        ("train/progress.csv", "eval/progress.csv"),
+        ("progress.csv", "eval/progress.csv"),
+        ("train/log.csv", "test/log.csv"),
+        ("train.csv", "val.csv"),
+    ],
 )
 @pytest.mark.parametrize("evaluated", [PLAIN, LOWER])
 def test_two_files_are_both_named_and_keep_their_kind_of_returns(tmp_path, training, evaluation, evaluated):
@@ -98,6 +110,53 @@ def test_two_files_are_both_named_and_keep_their_kind_of_returns(tmp_path, train
 def test_a_copy_of_the_log_and_a_file_without_returns_need_no_option(tmp_path):
     losses = "step,frames,loss\n", lambda n: f"{n},{n}00,0\n"
     assert_right(read(tmp_path, {"a.csv": losses, "b.csv": PLAIN, "c.csv": PLAIN}))
+
+
+def test_a_monitor_of_evaluations_is_neither_added_to_the_training_nor_taken_for_it(tmp_path):
+    monitor = "r,l,t\n", lambda n: f"{n}.5,1000,{n}\n"
+    with pytest.raises(ValueError, match="evaluations"):
+        read(tmp_path, {"eval/monitor.csv": monitor})
+    for name in ("monitor.csv", _anchored("{output}/monitor.csv", tmp_path)):
+        found = read(tmp_path, {"monitor.csv": monitor, "eval/monitor.csv": monitor}, log_file=name)
+        assert found["counts"]["environment_steps"] == 10_000
+    assert "eval/monitor.csv" in read(tmp_path, {}, log_file="eval/*")["steps_from"]
+
+
+def test_evaluations_in_the_output_folder_do_not_hide_the_training_in_the_working_folder():
+    training, evaluation = lines('{"steps": N000, "return": N.5}'), lines('{"steps": N000, "return": 0}')
+    training.file, evaluation.file, evaluation.is_evaluation = "./train.csv", "{output}/val.csv", True
+    with pytest.raises(ValueError) as error:
+        best_source(Reports(), [lambda: [evaluation], lambda: [training]], "")
+    assert_asks(error, training.file, evaluation.file)
+    assert _anchored(training.file, Path("output")) == str(Path.cwd() / "train.csv")
+
+
+@pytest.mark.parametrize("header", ["steps,reward,t\n", "r,l,t\n"])
+def test_a_log_that_is_passed_over_is_named(tmp_path, header):
+    found = read(tmp_path, {"a.csv": PLAIN, "b.csv": (header, lambda n: f"{n},{n},{n}\n")})
+    assert "b.csv" in found["warnings"][0]
+
+
+def test_the_returns_of_single_workers_are_not_passed_over(tmp_path):
+    with pytest.raises(ValueError, match="worker0"):
+        read(tmp_path, {"best.csv": PLAIN, "worker0.csv": LOWER, "worker1.csv": LOWER})
+
+
+@pytest.mark.parametrize("name", ["steps", "return", "time"])
+def test_a_column_that_is_read_needs_a_name_of_its_own(tmp_path, name):
+    with pytest.raises(ValueError, match=f"name {name}"):
+        read(tmp_path, {"a.csv": (f"{name},steps,return,time\n", lambda n: f"0,{n}000,{n}.5,{n}.25\n")})
+    assert_right(read(tmp_path, {"a.csv": ("x,x,steps,steps,return\n", lambda n: f"0,1,{n}000,{n}000,{n}.5\n")}))
+
+
+def test_rows_of_training_and_evaluation_in_one_column_get_a_warning(tmp_path):
+    log = {"a.csv": ("steps,mode,return\n", lambda n: f"{n}000,{'train' if n % 5 else 'eval'},{n}.5\n")}
+    printed = lines('{"steps": N000, "mode": "train", "return": 1}{"steps": N000, "mode": "eval", "return": 9}')
+    assert all("mix" in found["warnings"][0] for found in (read(tmp_path, log), figures(printed)))
+
+
+def test_the_case_of_the_key_of_the_returns_does_not_matter():
+    assert_right(figures(lines('{"steps": N000, "Return": N.5}')))
 
 
 def test_an_open_question_is_not_avoided_by_reading_another_file(tmp_path):
