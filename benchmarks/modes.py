@@ -32,9 +32,9 @@ from prl.interleave import control_speeds
 from prl.measuring.control import NAMES as CONTROL_NAMES
 from prl.measuring.control import OPTIONS as CONTROL_OPTIONS
 from prl.measuring.control import control_text
-from prl.measuring.decisions import compared
+from prl.measuring.decisions import Side, compared
 from prl.measuring.placement import by_placement
-from prl.measuring.ranking import Standings, rank
+from prl.measuring.ranking import Standings, ahead_sentence, rank
 from benchmarks.targets.rows import Sample
 from experiments.machine.build import Build, BuildError, describe_build
 from experiments.planning.profile import load_profile
@@ -252,12 +252,16 @@ def conclusion(measured: Sequence[Measured], problem: Sequence[str]) -> list[str
     if standings.winner is None:
         return ["so few launches can't tell which mode is faster than the serial code: give --passes 5 or more"]
     pays = standings.winner != _SERIAL
-    label = standings.winner if pays else next(iter(parallel))
+    label = standings.winner if pays else standings.ahead or next(iter(parallel))
     best = parallel[label]
     figure = f"{number(best.gain.value)} {interval(best.gain)} times the serial code in {best.gain.n} pairs"
     level = [f"as fast, as far as these launches show: {'; '.join(standings.tied)}"] if standings.tied else []
     if not pays:
-        promising = f"the most promising: {label}, {figure}: {compared(best.gain).value}"
+        # A row's own interval can say "faster" where the ranking does not.
+        side = Side.UNDECIDED if compared(best.gain) is Side.ABOVE else compared(best.gain)
+        promising = f"the most promising: {label}, {figure}: {side.value}"
+        if standings.ahead:
+            level.insert(0, f"{ahead_sentence(label)} Raise --passes.")
         return ["no mode is clearly faster than the serial code", promising, *level]
     is_outrun = any(parallel[other].gain.value > best.gain.value for other in standings.tied)
     said = [f"{'the simplest of the fastest' if is_outrun else 'the fastest'}: {label}, {figure}"]

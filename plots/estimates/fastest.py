@@ -27,6 +27,7 @@ class Fastest:
     baseline_is_beaten: bool = False
     simplest: str = ""  # the one to use of all that nobody beats, which may be the baseline
     beaten: frozenset[str] = frozenset()  # all that a rival beats, which may include the baseline
+    ahead: str = ""  # a subject that won every pair against the baseline, if that is still the one to use
 
     @property
     def named(self) -> tuple[str, ...]:
@@ -102,4 +103,5 @@ def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
         baseline_is_beaten=bool(simplest) and baseline not in leaders,
         simplest=simplest,
         beaten=frozenset(second for _, second in standings.victories),
+        ahead=standings.ahead or "",
     )

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from operator import truediv
 
 from plots.records import Record
 from plots.records.method import Method
-from prl.measuring.estimates import ERROR, FEWEST, geometric_mean, with_pairs
+from prl.measuring.estimates import DEVIATION_OF_TURNS, ERROR, FEWEST, geometric_mean, with_pairs
 from prl.statistics import Estimate
 
 Runs = Mapping[int, Record]
@@ -76,5 +77,5 @@ def ratio_in_pairs(
     if took_turns and all(0 < value < math.inf for value in (*numerators, *denominators)):
         # The turns of one launch are not independent, so each launch counts as one value.
         ratios = list(map(truediv, numerators, denominators))
-        return with_pairs(geometric_mean(ratios, among), ratios, among)
+        return replace(with_pairs(geometric_mean(ratios, among), ratios, among), deviation=DEVIATION_OF_TURNS)
     return method.ratio(numerators, denominators, among, error)

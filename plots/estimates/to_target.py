@@ -49,6 +49,7 @@ class Ranking:
     winner: str = ""  # it may be the baseline, and is empty if the timings are too few
     tied: tuple[str, ...] = ()  # the others that nobody beats
     excluded: dict[str, str] = field(default_factory=dict)  # why a row was not ranked
+    ahead: str = ""  # a row that won every pair against the baseline, if that is still the winner
 
 
 def stored_steps(records: RecordSet, cell: str) -> dict[str, Any]:
@@ -144,4 +145,4 @@ def ranking_of(records: RecordSet, baseline: str, speedups: Sequence[Measured]) 
         return speed if factor is _EXACTLY_ONE else quotient(speed, factor)
 
     standings = rank({cell: settings_of(records, cell) for cell in rows}, baseline, times_as_soon, excluded)
-    return Ranking(baseline, rows, standings.winner or "", standings.tied, standings.excluded)
+    return Ranking(baseline, rows, standings.winner or "", standings.tied, standings.excluded, standings.ahead or "")

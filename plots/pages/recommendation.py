@@ -15,6 +15,7 @@ from plots.render.formats import with_interval
 from plots.render.terminal import WIDTH
 from plots.render.text import literal
 from prl.measuring.estimates import FEWEST
+from prl.measuring.ranking import ahead_sentence
 from prl.modes import with_usual_spelling
 
 # A checkout has no `prl` on the PATH, and an installed package has no build folder.
@@ -34,7 +35,10 @@ def recommendation(records: RecordSet, ranking: Ranking, labels: Mapping[str, st
         return f"{lead}No mode is named, because none that can be ranked has {FEWEST} timings."
     tied = [labels[cell] for cell in ranking.tied]
     if ranking.winner == ranking.baseline:
-        return _with_tied(f"{lead}Use **the serial run**, since no ranked mode is clearly faster.", tied)
+        text = f"{lead}Use **the serial run**, since no ranked mode is clearly faster."
+        if ranking.ahead:
+            text += " " + ahead_sentence(f"**{labels[ranking.ahead]}**")
+        return _with_tied(text, tied)
     row = ranking.rows[ranking.winner]
     text = f"{lead}The simplest of the leading modes is" if tied else f"{lead}The fastest mode is"
     speedup = row.speedup if row.by_speed else row.to_target

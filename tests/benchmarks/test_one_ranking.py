@@ -4,14 +4,17 @@ import math
 import random
 import shutil
 
+import numpy as np
 import pytest
 from model_study import PAIR, change, study_and_records
 from program import ROOT
+from scipy.signal import lfilter
 from scipy.stats import wilcoxon
 
 from benchmarks import modes
 from plots.estimates.to_target import ranking_of
 from plots.pages.problem_answer import problem_answer
+from plots.pages.recommendation import recommendation
 from plots.pages.standard.answer import answer
 from plots.pages.standard.groups import groups_of
 from plots.records import load_records
@@ -29,6 +32,7 @@ CANDIDATES = {
     "threads": Candidate("threads", 2),
     "serial": SERIAL,
 }
+MODES = {name: mode.mode for name, mode in CANDIDATES.items()} | {"serial": modes.modes([])[0]}
 STUDY = """
 [groups.g.cells]
 all-reduce = { collect = "threads", agreement = "all-reduce", workers = 2 }
@@ -50,13 +54,16 @@ def by_advise(speeds):
     return names[race.leader()], {names[mode] for mode in race.standings().tied}
 
 
+def said_by_make_modes(speeds):
+    taken = {MODES[name].label: [{"steps_per_second": value} for value in values] for name, values in speeds.items()}
+    return modes.conclusion(modes.judge(list(MODES.values()), taken), [])
+
+
 def by_make_modes(speeds):
-    chosen = {name: mode.mode for name, mode in CANDIDATES.items()} | {"serial": modes.modes([])[0]}
-    taken = {chosen[name].label: [{"steps_per_second": value} for value in values] for name, values in speeds.items()}
-    said = modes.conclusion(modes.judge(list(chosen.values()), taken), [])
-    winner = next((name for name, mode in chosen.items() if said[-1].endswith(mode.options)), "serial")
+    said = said_by_make_modes(speeds)
+    winner = next((name for name, mode in MODES.items() if said[-1].endswith(mode.options)), "serial")
     tied = " ".join(line for line in said if line.startswith("as fast"))
-    return winner, {name for name, mode in chosen.items() if mode.label in tied}
+    return winner, {name for name, mode in MODES.items() if mode.label in tied}
 
 
 def group_of(speeds):
@@ -127,7 +134,7 @@ def test_a_mode_that_lost_every_pair_is_not_named_for_being_simpler(command):
     assert command(speeds) == ("all-reduce", {"threads"})
 
 
-@pytest.mark.parametrize("pairs", [3, 5, 8, 30])
+@pytest.mark.parametrize("pairs", [3, 5, 7, 30])
 def test_an_equal_mode_wins_no_more_often_than_the_interval_allows(pairs):
     generator = random.Random(pairs)
     trials = [[generator.lognormvariate(0, 0.15) for _ in range(pairs)] for _ in range(1000)]
@@ -135,13 +142,47 @@ def test_an_equal_mode_wins_no_more_often_than_the_interval_allows(pairs):
     assert 10 <= victories <= 40  # 2.5 % of the trials, within three deviations
 
 
-@pytest.mark.parametrize("pairs", [7, 12, 20])
-def test_a_victory_agrees_with_scipys_signed_rank_test(pairs):
+@pytest.mark.parametrize("pairs", [8, 10, 20])
+def test_correlated_pairs_seldom_make_an_equal_mode_win(pairs):
+    noise = np.random.default_rng(pairs).normal(0, 0.12, (1000, pairs + 10))
+    # This is an AR(1) process with the correlation 0.5 and the deviation 0.14, without its first values.
+    trials = np.exp(lfilter([1], [1, -0.5], noise)[:, 10:])
+    victories = sum(is_victory(speedup(speeds, [1] * pairs, among=3)) for speeds in trials)
+    assert victories <= 35  # without batches, about 6 % of the trials are victories
+
+
+def test_three_steady_timings_in_short_turns_beat_the_serial_run():
+    group = group_of(samples((1.0, 1.0, 1.12), noise=0.003, pairs=3))
+    for runs in group.records.runs.values():
+        for run in runs.values():
+            run["turns"] = {}
+    assert ranking_in(group).winner == "mine.g-threads"
+
+
+@pytest.mark.parametrize(("gain", "is_ahead"), [(1.1, True), (1.02, False), (1.5, False)])
+def test_every_answer_names_a_mode_that_won_each_pair_against_the_advised_serial_run(gain, is_ahead):
+    speeds = samples((0.9, 0.9, gain), noise=0.003, pairs=3)
+    group = group_of(speeds)
+    ranking = ranking_in(group)
+    assert ranking.ahead == ("mine.g-threads" if is_ahead else "")
+    answers = [
+        " ".join(said_by_make_modes(speeds)),
+        answer([group])[0],
+        recommendation(group.records, ranking, {cell: cell for cell in group.known}),
+    ]
+    assert ["every pair" in text for text in answers] == [is_ahead] * 3
+    race = Race(None, "", None, {CANDIDATES[name]: values for name, values in speeds.items()})
+    assert (race.standings().ahead == CANDIDATES["threads"]) == is_ahead
+
+
+@pytest.mark.parametrize(("pairs", "batch_size"), [(7, 1), (14, 2), (24, 3)])
+def test_a_victory_agrees_with_scipys_signed_rank_test(pairs, batch_size):
     generator = random.Random(pairs)
     for _ in range(30):
         logarithms = [generator.gauss(0.2, 0.3) for _ in range(pairs)]
         lead = speedup(list(map(math.exp, logarithms)), [1] * pairs, among=2, error=0.05)
-        assert is_victory(lead) == (wilcoxon(logarithms, alternative="greater").pvalue <= 0.0125)
+        batches = np.reshape(logarithms, (-1, batch_size)).mean(axis=1)
+        assert is_victory(lead) == (wilcoxon(batches, alternative="greater").pvalue <= 0.0125)
 
 
 def test_a_studys_answer_names_the_simplest_of_a_tie_last():

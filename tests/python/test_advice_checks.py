@@ -105,3 +105,12 @@ def test_threads_of_a_python_environment_are_explained_and_no_time_reads_zero(ad
     found["workload"]["profile"] |= {"simulator": "Python 3.11", "reset_seconds": {"median": 0.0, "p99": 0.0}}
     found["workload"]["profile"]["inference_seconds"]["median"] = 1e-6
     assert "Python" in answer.text(found) and "0.0 ns" not in answer.text(found)
+
+
+def test_the_answer_names_a_mode_that_was_ahead_of_the_advised_serial_run(advise):
+    found = advise(parallel_speed=90.0)
+    assert "every pair" not in answer.text(found)
+    rival = next(row for row in found["measured"] if row["mode"] != "serial")
+    assert rival["ahead"] is False
+    rival["ahead"] = True
+    assert f"{with_usual_names(rival['mode'])} was ahead in every pair" in " ".join(answer.text(found).split())

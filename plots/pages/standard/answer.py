@@ -16,6 +16,7 @@ from plots.pages.standard.tables import clear_interval, held_seeds
 from plots.render.formats import number, percent, with_interval
 from plots.render.text import literal
 from prl.measuring.decisions import Side, side_of
+from prl.measuring.ranking import ahead_sentence
 
 
 def _outcome(group: Group, race: Fastest, beat: str) -> str:
@@ -57,7 +58,10 @@ def speed_sentences(group: Group) -> Iterator[str]:
         if (factor := work_factor(cell, baseline)) != 1:
             speed += f", but with {number(factor, 2)} times as many updates per step"
         link = ", at" if unbeaten(race) == (cell.name,) else f"; {literal(cell.title)} ran at"
-        yield f"{_outcome(group, race, 'ran faster than')}{link} {speed}{_unranked(group, race)}."
+        sentence = f"{_outcome(group, race, 'ran faster than')}{link} {speed}{_unranked(group, race)}."
+        if race.ahead and not why_undecided(race):
+            sentence += " " + ahead_sentence(titles([group.known[race.ahead]]))
+        yield sentence
     if not races and group.shows_speed and (cells := group.having("throughput")):
         speed = clear_interval(with_interval(cells[0].estimates["throughput"]))
         yield f"With {titles(cells[:1])}, training ran at {speed} steps/s."

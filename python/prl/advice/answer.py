@@ -12,6 +12,7 @@ from prl.advice.phrases import duration as duration
 from prl.advice.phrases import ratio_text as ratio_text
 from prl.losses import CAUSE_NAMES, LOSS_NAMES
 from prl.measuring.decisions import PRECISION
+from prl.measuring.ranking import ahead_sentence
 from prl.modes import with_usual_names
 from prl.records import Record
 
@@ -120,6 +121,7 @@ def _advice(found: Record) -> Section:
     lines = [best["command"]]
     if best["mode"] == "serial":
         title = "No mode that was timed is clearly faster than serial." if others else "Only the serial mode can run."
+        lines += [ahead_sentence(row["mode"]) for row in others if row.get("ahead")]
     else:
         lead = "Simplest of the fastest" if any(row.get("tied") for row in others) else "Fastest"
         title = f"{lead} with the serial run's batches: {best['mode']}, {ratio_text(best['speedup'])} times serial"

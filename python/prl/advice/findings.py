@@ -76,6 +76,7 @@ def _measured(question: Question, workload: Workload, race: Race) -> list[Record
             "losses": _losses(race, one),
             "tied": one in race.standings().tied,
             "not_ranked": race.standings().excluded.get(one),
+            "ahead": one == race.standings().ahead,
         }
         for one, speeds in race.speeds.items()
         if one not in race.failures

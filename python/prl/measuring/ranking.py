@@ -32,6 +32,12 @@ class Standings(Generic[Key]):
     tied: tuple[Key, ...]  # the others that nobody beats, in the order in which they would be named
     excluded: dict[Key, str]  # why a mode was not ranked
     victories: frozenset[tuple[Key, Key]]  # each pair in which the first is shown to be faster than the second
+    ahead: Key | None = None  # the fastest mode that won every pair against the baseline, if that is still the winner
+
+
+def ahead_sentence(label: str) -> str:
+    """What every answer says about `Standings.ahead`."""
+    return f"However, {label} was ahead in every pair, and more timings would decide."
 
 
 def _complexity(settings: Settings) -> tuple[int, ...]:
@@ -73,13 +79,14 @@ def rank(
         return Standings(None, (), reasons, frozenset())
 
     victories = set()
-    lost_every_pair = set()
+    sweeps = set()
     for first, second in permutations([baseline, *gains], 2):
         lead = ratio(first, second, len(gains))
         if lead is not None and is_victory(lead):
             victories.add((first, second))
         if lead is not None and wins_every_pair(lead):
-            lost_every_pair.add(second)
+            sweeps.add((first, second))
+    lost_every_pair = {second for _, second in sweeps}
     beaten = {second for _, second in victories}
 
     def preference(mode: Key) -> tuple[bool, bool, tuple[int, ...], float]:
@@ -89,4 +96,6 @@ def rank(
     order = [baseline, *sorted(gains, key=preference)]
     # Pairs from different passes can make a circle of victories, which leaves nobody unbeaten.
     winner, *tied = [mode for mode in order if mode not in beaten] or order
-    return Standings(winner, tuple(tied), reasons, frozenset(victories))
+    challengers = [mode for mode in gains if winner == baseline and (mode, baseline) in sweeps]
+    ahead = max(challengers, key=gains.__getitem__, default=None)
+    return Standings(winner, tuple(tied), reasons, frozenset(victories), ahead)

@@ -8,6 +8,8 @@ A few pairs have no such interval, because equal modes win all of n pairs with t
 won by a margin, which equal modes with the deviation s exceed n times in a row only with the allowed chance:
 
   margin = s Phi^-1(1 - tail^(1/n))
+
+The deviation s is assumed. One that is taken from either side's launches could let a faster launch change the winner.
 """
 
 from __future__ import annotations
@@ -22,15 +24,18 @@ from prl.measuring.decisions import PRECISION, Side, compared
 from prl.measuring.estimates import FEWEST, PairedEstimate
 from prl.statistics import Estimate
 
-_FEWEST_BATCHES = 13
+_FEWEST_BATCHES = 13  # of a long series
+# From so many pairs on, a batch holds at least two of them, and then at least three.
+_PAIRS_FOR_LARGER_BATCHES = (8, 15)
 # A seed that misses its target gives a ratio of 0 or infinity, which is replaced so that means stay finite.
 _LARGEST_RATIO = 1e9
 
 
 def _batch_means(ratios: tuple[float, ...]) -> NDArray[np.float64]:
-    """The logarithms of the ratios. Neighbours are correlated, so a long series is averaged in batches."""
+    """The logarithms of the ratios, averaged in batches because neighbours are correlated."""
     logarithms = np.log(np.clip(ratios, 1 / _LARGEST_RATIO, _LARGEST_RATIO))
-    batch_size = max(1, len(ratios) // _FEWEST_BATCHES)
+    smallest_size = 1 + sum(len(ratios) >= pairs for pairs in _PAIRS_FOR_LARGER_BATCHES)
+    batch_size = max(smallest_size, len(ratios) // _FEWEST_BATCHES)
     batches = np.array_split(logarithms, len(ratios) // batch_size)
     return np.array([batch.mean() for batch in batches])
 
