@@ -56,6 +56,10 @@ def _counts_by_name(modes: Sequence[Mode]) -> dict[str, list[int]]:
     return counts
 
 
+def _listed(words: Sequence[str], conjunction: str) -> str:
+    return f" {conjunction} ".join(filter(None, [", ".join(words[:-1]), words[-1]]))
+
+
 def _named(modes: Sequence[Mode], kept: Sequence[Mode]) -> str:
     """Names the modes in a phrase, each by the broadest name that fits none of `kept`."""
 
@@ -64,14 +68,16 @@ def _named(modes: Sequence[Mode], kept: Sequence[Mode]) -> str:
         kind = "weak scaling" if mode.weak else f"{mode.words[-1]} modes"
         if mode.form == BY_NETWORK and not mode.weak:
             kind = mode.words[-1]
-        return [mode.words[0], kind, label, f"{label} with {mode.workers} workers"]
+        twins = [other for other in modes if (other.label, other.weak) == (mode.label, mode.weak)]
+        counts = [str(count) for count in sorted({other.workers for other in (mode, *twins)})]
+        return [mode.words[0], kind, label, f"{label} with {_listed(counts, 'or')} workers"]
 
-    taken = {name for mode in kept for name in names(mode)}
+    taken = {name for mode in kept for name in names(mode)[:-1]}
     broadest = [next(entry for entry in enumerate(names(mode)) if entry[1] not in taken) for mode in modes]
     found = [name for _, name in sorted(set(broadest))]
     if len(found) > _MOST_NAMES + 1:
         found[_MOST_NAMES:] = ["some other modes"]
-    return " and ".join(filter(None, [", ".join(found[:-1]), found[-1]]))
+    return _listed(found, "and")
 
 
 def _without_advice(refusal: str) -> str:
@@ -169,8 +175,12 @@ class Design:
             if reason := self._obstacle(mode):
                 self._refusals[mode] = reason
         timings, launches = self._timings(modes)
-        if self._lacks_basic_modes(modes, timings) and self._probe.has_uneven_steps:
+        lacks_basic_modes = self._lacks_basic_modes(modes, timings)
+        if self._probe.has_uneven_steps and (lacks_basic_modes or launches < FEWEST_LAUNCHES):
             self._with_remedy = False
+            _, launches_without = self._timings(modes)
+            # The asynchronous mode stays if the basic modes gain neither a place nor a ranking without it.
+            self._with_remedy = not lacks_basic_modes and launches_without < FEWEST_LAUNCHES
             timings, launches = self._timings(modes)
         # Whole trainings get no time as long as the timings are too few to rank the modes.
         training_groups = self._training_groups(modes, max(launches, FEWEST_LAUNCHES) * timings.pass_seconds)

@@ -193,6 +193,31 @@ def test_uneven_steps_never_cost_the_basic_modes_their_place(task_for, monkeypat
     assert timed_places(mean=1.1e-3) == timed_places(mean=1.1e-4)
 
 
+def test_uneven_steps_never_cost_the_basic_modes_their_ranking(task_for, monkeypatch):
+    slow = replace(WORKLOAD, collect_seconds=1.5)
+    monkeypatch.setattr(request, "probe", lambda _, options, *__: Probe(options, slow, 3, True, 0.001, []))
+
+    def can_rank(mean, budget):
+        monkeypatch.setitem(PROFILE, "step_seconds", {"mean": mean, "median": 1e-4, "longest": 0.1})
+        runs = runs_of(task_for("--budget", budget, "--dry-run"))
+        return max(run.replicate for run in runs if run.cell.group == "strong") >= 3
+
+    for budget in ("70s", "100s", "130s"):
+        assert can_rank(1.1e-3, budget) == can_rank(1.1e-4, budget)
+
+
+def test_a_mode_that_is_refused_with_several_numbers_of_workers_is_named_once(task_for, monkeypatch):
+    def refuse(_build, words, _seconds):
+        options = typed(words)
+        if options.get("--collect") == "threads" and "--learner-threads" in options and options["--workers"] != "2":
+            raise design.Refused("too many")
+
+    monkeypatch.setattr(design, "ask_runner", refuse)
+    left_out = task_for("--budget", "2h", "--dry-run").outside.left_out
+    (refusal,) = (sentence for sentence in left_out if "too many" in sentence)
+    assert refusal.count("learner threads") == 1 and "4 or 8 workers" in refusal
+
+
 @pytest.fixture
 def slow_task_for(tmp_path, monkeypatch):
     """Its problem has two environments and rounds of 100 steps, and takes the given seconds on a scripted clock."""
