@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from experiments.planning.quick import GRID_STUDY
+from experiments.planning.quick import GRID_STUDY, STOPWATCH_STUDY
 from experiments.planning.study import Study, built_in_studies
 from plots.pages import stopwatch
 from plots.pages.answers import opening, stated_claims, tally_table
@@ -96,7 +96,8 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     answer = answer_blocks(records.as_measured(GRID_STUDY), brief=True)
     headline = stopwatch.page_blocks(stopwatch.timed_trainings(records))
     if headline:
-        headline.append(Paragraph(Link("The method, and the modes that learn differently", "studies/stopwatch")))
+        page = f"studies/{STOPWATCH_STUDY}"
+        headline.append(Paragraph(Link("The method, and the modes that learn differently", page)))
         answer = stopwatch.after_headline(answer)
     if answer:
         evidence = Link("Every mode's interval, communication and losses, with limits and amendments", "grid")
