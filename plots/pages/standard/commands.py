@@ -110,6 +110,11 @@ def recommendation(group: Group, lead: str) -> list[Block]:
         text = f"{lead}By steps/s, use **{titles([best])}**"
         if best is baseline:
             text += ", since no ranked configuration was clearly faster."
+        elif best.estimates["speedup"].low < 1:
+            # One very fast run widens the interval at both ends, but does not take the victory away.
+            speedup = best.estimates["speedup"]
+            text = f"{lead}By steps/s, **{titles([best])}** beat {titles([baseline])} in their pairs of runs."
+            text += f" Its speedup of {with_interval(speedup)} scatters too much to say by how much."
         else:
             text += f", which ran {with_interval(best.estimates['speedup'])} times as fast as {titles([baseline])}."
             text += " These runs do not show that it reaches a return sooner."
