@@ -47,6 +47,10 @@ def _ends_at_target(record: Record, target: float) -> float:
     return float(_final_return(record) >= target)
 
 
+def _holds_and_ends_at_target(record: Record, target: float, in_a_row: int) -> float:
+    return _ends_at_target(record, target) * _holds_target(record, target, in_a_row)
+
+
 def _updates(record: Record) -> float:
     """The gradient steps of all learners together."""
     return float(record["counts"]["updates"])
@@ -323,6 +327,7 @@ _STANDARD: dict[str, tuple[kinds.QuantityKind, Function]] = {
     "restricted_steps_to_target": (kinds.STEPS_TO_TARGET, _restricted_steps_to_target),
     "holds_target": (kinds.SUCCESS, _holds_target),
     "ends_at_target": (kinds.SUCCESS, _ends_at_target),
+    "holds_and_ends_at_target": (kinds.SUCCESS, _holds_and_ends_at_target),
     "updates": (kinds.COUNT, _updates),
     "seconds_to_target": (kinds.SECONDS_TO_TARGET, _seconds_to_target),
     "seconds_from_launch": (kinds.SECONDS_TO_TARGET, _seconds_from_launch),

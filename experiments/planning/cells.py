@@ -70,8 +70,15 @@ def _check_stopwatch(group: Table, keys: Table) -> None:
         raise ValueError("a stopwatch runs until a target is held: give target_return")
     if not keys.get("timed", "seconds" not in keys) or keys.keys() & {"shared_launch", "warm"}:
         raise ValueError("a stopwatch times whole launches: give timed = true, without shared_launch and warm")
-    if "turn_rounds" in keys and "seed" not in group.get("options", {}):
-        raise ValueError("with turn_rounds, a stopwatch times one seed in every row: give the group the option seed")
+
+
+def _check_one_seed(group: Table, options: Table, is_program: bool) -> None:
+    """Checks a cell of a stopwatch whose rows take turns."""
+    if is_program:
+        raise ValueError("only prl's own trainings can take turns: omit turn_rounds, or give this cell its own group")
+    seed = option_text("seed", group.get("options", {}).get("seed", "{replicate}"))
+    if "{replicate}" in seed or options.get("seed") != seed:
+        raise ValueError("with turn_rounds, a stopwatch times one seed in every row: give only the group a fixed seed")
 
 
 def _configuration(prefix: str, name: str, group: str, content: Table) -> Configuration:
@@ -90,6 +97,8 @@ def _configuration(prefix: str, name: str, group: str, content: Table) -> Config
         options = _training_options(name, given)
     if STOPWATCH in (*listed(content.get("shows", ())), *listed(keys.get("shows", ()))):
         _check_stopwatch(content, keys)
+        if "turn_rounds" in keys:
+            _check_one_seed(content, options, bool(program))
         if not program:
             options = _stopped_at_target(options, keys["target_return"])
     if len(counting := sorted(keys.keys() & {"worker_counts", "most_workers", "workers_divide"})) > 1:

@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from functools import cache
 from typing import Any
 
+from experiments.criteria.kinds import SUCCESS
 from experiments.criteria.quantities import BOUNDS, LOSS_QUANTITIES, QUANTITIES, QUANTITY_KINDS
 from experiments.planning.configuration import fill
 from experiments.planning.size_limit import MOST_COMPARISONS, MOST_TABLE_ENTRIES, check_count
@@ -171,7 +172,7 @@ def _check_functions(declaration: Declaration) -> None:
         return
     if declaration.quantity not in QUANTITIES:
         raise _unknown_name("quantity", declaration.quantity, QUANTITIES)
-    if declaration.estimator == "share" and declaration.quantity not in ("holds_target", "ends_at_target"):
+    if declaration.estimator == "share" and QUANTITY_KINDS[declaration.quantity] != SUCCESS:
         raise ValueError("the estimator share needs a quantity that is 0 or 1, such as holds_target")
     if declaration.estimator == "censored_median" and declaration.quantity not in (
         "steps_to_target",

@@ -15,7 +15,7 @@ def worker_counts(cores: int) -> list[int]:
 
 def one_for_each_core(cores: int, most: int) -> list[int]:
     """A single count, which is at least 2 so that a machine with one core still has parallel rows."""
-    return [min(max(2, cores), most)]
+    return [max(2, min(cores, most))]
 
 
 def two_and_largest_divisor(cores: int, number: int) -> list[int]:

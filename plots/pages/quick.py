@@ -96,9 +96,12 @@ def rows_left_out(records: RecordSet) -> dict[str, str]:
 
 def _left_out(records: RecordSet) -> list[Block]:
     rows = []
+    timed = stopwatch.timed_trainings(records)
     for name, reason in rows_left_out(records).items():
         cell = records.plan["cells"][name]
         part = "with MPI" if cell["collect"] == "mpi" else _PARTS.get(cell["group"], literal(cell["title"]))
+        if cell.get("study") == STOPWATCH_STUDY and timed:
+            part = literal(f"{cell['title']}: {name.partition('-')[2]}")
         if learns_on_gpu(cell):
             part = "with a learner on the GPU"
         rows.append(Row((part, reason)))

@@ -43,7 +43,9 @@ def timed_trainings(records: RecordSet) -> list[Group]:
 def missing_headline(records: RecordSet) -> list[Block]:
     """A sentence that says why the planned headline has no runs. The list is empty if it has some."""
     reason = records.missing.get(f"{STOPWATCH_STUDY}.{HEADLINE_GROUP}-serial")
-    return [Paragraph(f"**PPO on HalfCheetah-v5 was not timed:** {reason.rstrip('.')}.")] if reason else []
+    if not reason or timed_trainings(records):
+        return []
+    return [Paragraph(f"**PPO on HalfCheetah-v5 was not timed:** {reason.rstrip('.')}.")]
 
 
 def _answer(group: Group) -> str:

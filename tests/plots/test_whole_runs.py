@@ -2,6 +2,7 @@
 
 import csv
 import json
+import re
 import shutil
 from itertools import pairwise
 
@@ -11,6 +12,7 @@ from program import PRL
 
 from experiments import reproduce
 from experiments.criteria.quantities import evaluation_times, whole_run_seconds
+from experiments.planning.study import load_study
 from plots.report import write_report
 
 STUDY = """
@@ -49,7 +51,7 @@ def redraw(measured, tmp_path, monkeypatch):
     """Each run works for SECONDS, of which it collects for 60 %, learns for 25 % and evaluates for 10 %."""
     monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
 
-    def redrawn(repetitions, change=lambda record: None):
+    def redrawn(repetitions, change=lambda record: None, failed=""):
         records = shutil.copytree(measured, tmp_path / "records")
         for cell, replicate, path, record in list(runs_in(records)):
             seconds = SECONDS[cell][replicate - 1]
@@ -61,6 +63,9 @@ def redraw(measured, tmp_path, monkeypatch):
             path.write_text(json.dumps(record))
             if replicate > repetitions:
                 path.unlink()
+        plan = json.loads((records / "plan.json").read_text())
+        plan["failures"] = {run["record"]: "no memory" for run in plan["runs"] if run["cell"] == f"timed.pole-{failed}"}
+        (records / "plan.json").write_text(json.dumps(plan))
         printed = write_report(records, tmp_path / "out")
         (table,) = (tmp_path / "out/tables").rglob("*stopwatch_runs.csv")
         return list(csv.DictReader(table.read_text().splitlines())), printed
@@ -108,3 +113,33 @@ def test_a_seed_that_misses_the_target_is_named_and_its_whole_runs_are_compared(
 
     (_, threads, _), printed = redraw(1, miss)
     assert "missed" in printed and float(threads["run_speedup"]) == pytest.approx(10 / 8)
+
+
+def test_a_row_that_learns_otherwise_and_misses_the_target_gets_no_speedup(redraw):
+    def miss(record):
+        if record["configuration"]["agreement"] == "all-reduce":
+            record["curve"][-1]["evaluation_return"] = 0
+
+    (_, threads, learners), printed = redraw(1, miss)
+    assert threads["run_speedup"] and not learners["run_speedup"] and "missed" in printed
+
+
+@pytest.mark.parametrize("failed", ["serial", "threads"])
+def test_a_failed_row_says_so_and_no_other_row_takes_the_place_of_the_serial_run(redraw, failed):
+    (_, threads, learners), printed = redraw(2, failed=failed)
+    assert not threads["run_speedup"] and bool(learners["run_speedup"]) == (failed != "serial")
+    (command,) = (line for line in printed.replace("\\\n", "").splitlines() if "prl train" in line)
+    assert re.search(f"^{failed} +failed", printed, re.MULTILINE) and "--collect" not in command
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "named"),
+    [
+        ("seed = 7", 'seed = "{replicate}"', "seed"),
+        ("serial = {}", "serial = {}\nother = { seed = 8 }", "cells.other"),
+        ("serial = {}", 'serial = {}\nmine = { command = "true" }', "cells.mine"),
+    ],
+)
+def test_rows_that_cannot_train_one_seed_in_turns_are_refused(tmp_path, old, new, named):
+    with pytest.raises(ValueError, match=named):
+        load_study(tmp_path / "timed.toml", outside=True, source=STUDY.replace(old, new))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Any
 
 from plots.estimates.measured import Measured
@@ -23,8 +24,8 @@ METHOD = (
     "The speedup is the serial run's seconds over the row's. A single run has no interval. With several repetitions, "
     "the seconds are geometric means, and the brackets hold 95 % intervals.",
     "The limit by Amdahl's law assumes that a mode divides its parts of the serial run perfectly. Rollout workers "
-    "divide the collection and the evaluations, and `auto` also divides the learning. Communication is the share of "
-    "worker 0's training time that goes to transfers, without its waiting.",
+    "divide the collection and an evaluation's episodes. With `auto`, the learner's threads also divide the learning. "
+    "Communication is the share of worker 0's training time that goes to transfers, without its waiting.",
 )
 # With four digits, the quotient of two times gives the speedup to its last digit.
 _DIGITS_OF_SECONDS = 4
@@ -45,7 +46,9 @@ _COLUMNS: tuple[Column, ...] = (
 
 
 def _baseline(group: Group) -> Cell:
-    return (group.baselines or group.measured)[0]
+    """The planned baseline, also if it has no runs. A group of one row is its own."""
+    names = [name for entry in group.declared for name in entry.baseline if name in group.known]
+    return group.known[names[0]] if names else group.measured[0]
 
 
 def _digests(cell: Cell) -> set[str]:
@@ -53,11 +56,35 @@ def _digests(cell: Cell) -> set[str]:
 
 
 def _has_other_weights(group: Group, cell: Cell) -> bool:
-    return bool(cell.runs) and len(_digests(cell) | _digests(_baseline(group))) > 1
+    baseline = _baseline(group)
+    is_compared = bool(cell.runs and baseline.runs) and cell is not baseline
+    return is_compared and len(_digests(cell) | _digests(baseline)) > 1
+
+
+def _holds_target(cell: Cell) -> bool:
+    held = cell.estimates.get("held_share")
+    return bool(held and held.value == 1)
+
+
+def _has_failed(group: Group, cell: Cell) -> bool:
+    plan = group.records.plan
+    return any(run["cell"] == cell.name and run["record"] in plan["failures"] for run in plan["runs"])
+
+
+def _comparable(group: Group, cell: Cell) -> Cell:
+    """The row, without its speedup if it did other work than the baseline and either of them missed the target."""
+    if not _has_other_weights(group, cell) or (_holds_target(cell) and _holds_target(_baseline(group))):
+        return cell
+    return replace(cell, estimates={name: row for name, row in cell.estimates.items() if name != "run_speedup"})
 
 
 def _label(group: Group, cell: Cell) -> str:
-    marks = {"oversubscribed": cell.oversubscribed, "other weights": _has_other_weights(group, cell)}
+    has_other_weights = _has_other_weights(group, cell)
+    marks = {
+        "oversubscribed": cell.oversubscribed,
+        "other weights": has_other_weights,
+        "missed the target": has_other_weights and not _holds_target(cell),
+    }
     if found := [mark for mark, applies in marks.items() if applies]:
         return f"{cell.label} ({', '.join(found)})"
     return cell.label
@@ -76,17 +103,19 @@ def table(group: Group) -> Table:
     rows = []
     fields = []
     for cell in group.cells:
-        seconds, *others = (text(cell) for _, text in _COLUMNS)
-        label = literal(_label(group, cell))
-        rows.append(Row((label, seconds if cell.runs else "not run", *others, _added_options(group, cell))))
+        shown = _comparable(group, cell)
+        seconds, *others = (text(shown) for _, text in _COLUMNS)
+        if not cell.runs:
+            seconds = "failed" if _has_failed(group, cell) else "not run"
+        rows.append(Row((literal(_label(group, cell)), seconds, *others, _added_options(group, cell))))
         row: dict[str, object] = {"configuration": cell.study_label, "workers": cell.workers}
         for comparison in COMPARISONS_BY_TABLE["stopwatch_runs"]:
-            row |= estimate_fields(comparison, cell.estimates.get(comparison))
+            row |= estimate_fields(comparison, shown.estimates.get(comparison))
         fields.append(row | {"digest": " ".join(sorted(_digests(cell)))})
-    baseline = _baseline(group)
-    title = f"{literal(group.title)}: seed {baseline.configuration.get('seed')} trains in each mode"
-    if len(baseline.runs) > 1:
-        title += f", {len(baseline.runs)} times"
+    first = group.measured[0]
+    title = f"{literal(group.title)}: seed {first.configuration.get('seed')} trains in each mode"
+    if len(first.runs) > 1:
+        title += f", {len(first.runs)} times"
     headings = ("mode", *(heading for heading, _ in _COLUMNS), "added options")
     figures = frozenset(range(1, len(headings) - 1))
     name = f"{group.study}.{group.name}.stopwatch_runs"
@@ -94,13 +123,13 @@ def table(group: Group) -> Table:
 
 
 def _planned_run(group: Group) -> dict[str, Any]:
-    """The plan's entry of the baseline's first run."""
-    return dict(next(run for run in group.records.plan["runs"] if run["cell"] == _baseline(group).name))
+    """The plan's entry of the baseline's first run, which is empty if it could not be planned."""
+    return dict(next((run for run in group.records.plan["runs"] if run["cell"] == _baseline(group).name), {}))
 
 
 def command(group: Group) -> TableCommand:
     """The baseline's command, to which each row adds its options. Its lines fit a terminal."""
-    program, *words = shlex.split(with_usual_spelling(_planned_run(group)["command"]))
+    program, *words = shlex.split(with_usual_spelling(_planned_run(group).get("command", "prl")))
     options = ["prl" if group.is_users and program == "build/prl" else shlex.quote(program)]
     for word in words:
         if word.startswith("--"):
@@ -117,18 +146,15 @@ def command(group: Group) -> TableCommand:
     return TableCommand(tuple(map(literal, lines)))
 
 
-def _holds_target(group: Group) -> bool:
-    held = _baseline(group).estimates.get("held_share")
-    return bool(held and held.value == 1)
-
-
 def sentence(group: Group) -> str:
     """One seed cannot rank modes that are close, so the sentence gives only the range of the speedups."""
     baseline = _baseline(group)
-    seconds = number(baseline.estimates["run_seconds"].value)
     run = f"The {literal(baseline.label)} run"
+    if not baseline.runs:
+        return f"{run} has no result, so the other rows have no speedups."
+    seconds = number(baseline.estimates["run_seconds"].value)
     target = f"a return of {baseline.target:,g}"
-    if _holds_target(group):
+    if _holds_target(baseline):
         text = f"{run} took {seconds} seconds to hold {target}"
     else:
         text = f"{run} **missed** {target} in its {seconds} seconds, so the rows compare whole runs"
@@ -139,16 +165,18 @@ def sentence(group: Group) -> str:
     speedups = [cell.estimates["run_speedup"].value for cell in exact]
     span = " to ".join(dict.fromkeys(f"{end:.2f}" for end in (min(speedups), max(speedups))))
     if len(exact) < len(parallel):
-        return f"{text}; the modes that ended with bitwise its weights were {span} times as fast."
-    return f"{text}; the parallel modes were {span} times as fast, and all ended with bitwise the same weights."
+        return f"{text}; the modes with bitwise the same weights were {span} times as fast."
+    has_failures = any(_has_failed(group, cell) for cell in group.cells)
+    modes = "the modes that did not fail" if has_failures else "the parallel modes"
+    return f"{text}; {modes} were {span} times as fast, and all ended with bitwise the same weights."
 
 
 def digest_sentences(group: Group) -> Iterator[str]:
     """How the baseline's weights compare with the stored ones, if the plan expects any."""
     expected = _planned_run(group).get("expected")
-    if not expected:
-        return
     digests = _digests(_baseline(group))
+    if not expected or not digests:
+        return
     lead = f"The serial weights of {literal(group.title)} have the digest {literal(listed(sorted(digests)))}"
     if digests == {expected["digest"]}:
         yield f"{lead}, which is the stored one."
