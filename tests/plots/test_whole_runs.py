@@ -112,7 +112,8 @@ def test_a_seed_that_misses_the_target_is_named_and_its_whole_runs_are_compared(
         record["curve"][-1]["evaluation_return"] = 0
 
     (_, threads, _), printed = redraw(1, miss)
-    assert "missed" in printed and float(threads["run_speedup"]) == pytest.approx(10 / 8)
+    (title,) = (line for line in printed.splitlines() if "seed 7" in line and "--seed" not in line)
+    assert "missed" in title and float(threads["run_speedup"]) == pytest.approx(10 / 8)
 
 
 def test_a_row_that_learns_otherwise_and_misses_the_target_gets_no_speedup(redraw):
@@ -143,3 +144,14 @@ def test_a_failed_row_says_so_and_no_other_row_takes_the_place_of_the_serial_run
 def test_rows_that_cannot_train_one_seed_in_turns_are_refused(tmp_path, old, new, named):
     with pytest.raises(ValueError, match=named):
         load_study(tmp_path / "timed.toml", outside=True, source=STUDY.replace(old, new))
+
+
+def test_a_row_names_an_option_that_only_the_baseline_has(measured, tmp_path, monkeypatch):
+    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+    records = shutil.copytree(measured, tmp_path / "records")
+    plan = json.loads((records / "plan.json").read_text())
+    plan["cells"]["timed.pole-serial"]["options"]["gamma"] = "0.5"
+    (records / "plan.json").write_text(json.dumps(plan))
+    write_report(records, tmp_path)
+    (row,) = (line for line in (tmp_path / "report.md").read_text().splitlines() if "--collect threads --w" in line)
+    assert "--gamma" in row

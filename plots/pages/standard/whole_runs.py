@@ -91,12 +91,13 @@ def _label(group: Group, cell: Cell) -> str:
 
 
 def _added_options(group: Group, cell: Cell) -> str:
-    """The options that the row's command has beyond the baseline's."""
+    """The options that the row's command has beyond the baseline's, and those that it lacks."""
     if cell.is_command or not cell.runs:
         return NOTHING
     ours, theirs = (group.records.plan["cells"][side.name]["options"] for side in (cell, _baseline(group)))
     words = [word for name, value in ours.items() if theirs.get(name) != value for word in (f"--{name}", value)]
-    return literal(with_usual_spelling(shlex.join(words))) or NOTHING
+    parts = [with_usual_spelling(shlex.join(words)), *(f"without --{name}" for name in theirs if name not in ours)]
+    return literal(", ".join(filter(None, parts))) or NOTHING
 
 
 def table(group: Group) -> Table:
@@ -116,6 +117,9 @@ def table(group: Group) -> Table:
     title = f"{literal(group.title)}: seed {first.configuration.get('seed')} trains in each mode"
     if len(first.runs) > 1:
         title += f", {len(first.runs)} times"
+    baseline = _baseline(group)
+    if baseline.runs and not _holds_target(baseline):
+        title += f"; the {literal(baseline.label)} run missed the target"
     headings = ("mode", *(heading for heading, _ in _COLUMNS), "added options")
     figures = frozenset(range(1, len(headings) - 1))
     name = f"{group.study}.{group.name}.stopwatch_runs"
@@ -157,7 +161,7 @@ def sentence(group: Group) -> str:
     if _holds_target(baseline):
         text = f"{run} took {seconds} seconds to hold {target}"
     else:
-        text = f"{run} **missed** {target} in its {seconds} seconds, so the rows compare whole runs"
+        text = f"{run} **missed** {target} in its {seconds} seconds, so only whole runs with its weights are compared"
     parallel = group.having("run_speedup")
     exact = [cell for cell in parallel if not _has_other_weights(group, cell)]
     if not exact:
