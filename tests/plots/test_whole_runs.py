@@ -153,5 +153,5 @@ def test_a_row_names_an_option_that_only_the_baseline_has(measured, tmp_path, mo
     plan["cells"]["timed.pole-serial"]["options"]["gamma"] = "0.5"
     (records / "plan.json").write_text(json.dumps(plan))
     write_report(records, tmp_path)
-    (row,) = (line for line in (tmp_path / "report.md").read_text().splitlines() if "--collect threads --w" in line)
-    assert "--gamma" in row
+    rows = [line for line in (tmp_path / "report.md").read_text().splitlines() if "--collect threads" in line]
+    assert rows and all("--gamma" in row for row in rows)
