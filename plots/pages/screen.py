@@ -13,7 +13,6 @@ from plots.pages import stopwatch
 from plots.pages.grid_answer import screen_blocks
 from plots.pages.headline import THREE_TABLES, answered_tables_of
 from plots.pages.not_run import without_empty_rows
-from plots.pages.scaling_curve import curve_answer
 from plots.render.blocks import Block, Paragraph
 from plots.render.terminal import blocks_for_terminal
 from plots.verdicts.material import Material
@@ -39,7 +38,6 @@ def screen_text(material: Material, closing: Sequence[str]) -> str:
     headline = stopwatch.screen_blocks(stopwatch.timed_trainings(records))
     if is_quick(records.plan):
         headline = [*stopwatch.missing_headline(records), *headline]
-        headline += curve_answer(records) if headline else []
     own = blocks_for_terminal(headline or screen_blocks(records))
     text = "\n\n".join([own, blocks_for_terminal(_reported_blocks(material)), *closing])
     if len(text.splitlines()) <= _LINES:
