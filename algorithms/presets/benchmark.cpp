@@ -5,13 +5,13 @@
 namespace prl {
 namespace {
 
-// With more environments and less noise, fewer seeds settle on a slow gait.
+// PPO gets more environments and less action noise, which are meant to keep it from settling on a slow gait.
 void set_ppo_for_half_cheetah(RulePreset& preset) {
   preset.environments = 64;
   preset.network.initial_log_std = -1.2F;
 }
 
-// With fewer random steps and a lower discount, three of ten seeds settled on a slow gait.
+// SAC needs the many random steps and the high discount, or some seeds settle on a slow gait.
 void set_sac_for_half_cheetah(RulePreset& preset, SacSetting& setting, std::string_view environment) {
   setting.learning_rate = 2e-3F;
   setting.anneal_learning_rate = true;

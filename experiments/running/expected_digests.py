@@ -33,7 +33,7 @@ _WITHOUT_EFFECT = (
     *("collect", "workers", "inference", "learner-threads", "step-cost"),
     *("evaluation-instances", "final-episodes"),
 )
-# These options matter only to a run that stops at a return.
+# The options of evaluations change the final parameters only if the run stops at a return.
 _EVALUATING = ("evaluate-every", "evaluation-episodes", "evaluation-action")
 
 Platform = dict[str, dict[str, str]]

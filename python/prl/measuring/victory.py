@@ -25,7 +25,7 @@ from prl.measuring.estimates import FEWEST, PairedEstimate
 from prl.statistics import Estimate
 
 _FEWEST_BATCHES = 13  # of a long series
-# From so many pairs on, a batch holds at least two of them, and then at least three.
+# A batch holds at least two pairs once a series has the first of these lengths, and three from the second on.
 _PAIRS_FOR_LARGER_BATCHES = (8, 15)
 # A seed that misses its target gives a ratio of 0 or infinity, which is replaced so that means stay finite.
 _LARGEST_RATIO = 1e9
