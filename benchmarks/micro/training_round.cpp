@@ -8,7 +8,7 @@
 //
 //   ppo/end_to_end/PRESET/environments:N/cores:1|2
 //
-// Preset tuned beside a busy process on every CPU, so that no worker can avoid one:
+// Preset tuned on two cores with a busy process on each, so that no worker can avoid one:
 //
 //   ppo/busy_neighbour/serial|learner_threads|processes_split
 //
@@ -38,7 +38,7 @@
 #include "benchmarks/micro/support/preset_network.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
 #include "benchmarks/micro/support/timed_rounds.hpp"
-#include "parallel/transport/usable_cores.hpp"
+#include "parallel/transport/core_choice.hpp"
 #include "runner/config/cell_matrix.hpp"
 
 namespace prl {
@@ -141,9 +141,10 @@ void register_end_to_end(std::string_view preset, int environments) {
 
 void register_beside_busy_neighbours(const std::string& mode, const RunConfiguration& c) {
   const auto measure_crowded = [c](benchmark::State& state) {
+    const ConfinedCores cores(cores_at_work(2));
     std::list<BusyNeighbour> neighbours;
     for (std::size_t cpu = 0; cpu < CPU_SETSIZE; ++cpu) {
-      if (CPU_ISSET(cpu, &process_affinity())) neighbours.emplace_back(cpu);
+      if (CPU_ISSET(cpu, &cores.cpus())) neighbours.emplace_back(cpu);
     }
     measure(state, c);
   };

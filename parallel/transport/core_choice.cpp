@@ -5,10 +5,12 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "parallel/host/topology.hpp"
@@ -25,6 +27,7 @@ struct ChosenCores {
   CoreDemand demand;
   std::vector<PhysicalCore> best_first;  // It is empty while there is no choice.
   std::vector<PhysicalCore> standing;    // This order holds between the choices of runs.
+  std::optional<cpu_set_t> confined;     // These CPUs take the place of any choice.
   int version = 0;
 };
 
@@ -60,7 +63,10 @@ std::vector<PhysicalCore> best_cores_first(const CoreDemand& demand, int near_cp
       return other.place.kind == place.kind && other.place.socket == place.socket;
     };
     const bool small_socket = std::ranges::count_if(cores, shares_socket) < needed;
-    return std::tuple(place.kind, too_small, small_socket, place.socket != home.socket, place.cache != home.cache);
+    // Sockets and caches follow in a circle from the run's own, so that runs from different caches do not meet.
+    const auto socket_order = std::pair(place.socket < home.socket, place.socket);
+    const auto cache_order = std::pair(place.cache < home.cache, place.cache);
+    return std::tuple(place.kind, too_small, small_socket, socket_order, cache_order);
   };
   std::vector<PhysicalCore> sorted = cores;
   std::ranges::stable_sort(sorted, {}, drawbacks);
@@ -101,6 +107,23 @@ CoreChoice::~CoreChoice() {
   if (was_serial) leave_core_share();
 }
 
+ConfinedCores::ConfinedCores(int cores) {
+  for (const PhysicalCore& core : host_topology().cores_of(chosen_cores(cores))) {
+    std::size_t first_cpu = 0;
+    while (!CPU_ISSET(first_cpu, &core.cpus)) ++first_cpu;
+    if (CPU_COUNT(&cpus_) < cores) CPU_SET(first_cpu, &cpus_);
+  }
+  choice_of_process().confined = cpus_;
+  ++choice_of_process().version;
+  leave_core_share();
+}
+
+ConfinedCores::~ConfinedCores() {
+  choice_of_process().confined.reset();
+  ++choice_of_process().version;
+  leave_core_share();
+}
+
 void choose_cores_of_program() {
   ChosenCores& choice = choice_of_process();
   if (!choice.standing.empty() || divides_all_cores(kStandingDemand)) return;
@@ -119,6 +142,7 @@ void choose_cores_near(int cpu) {
 
 cpu_set_t chosen_cores(int workers) {
   const ChosenCores& choice = choice_of_process();
+  if (choice.confined) return *choice.confined;
   const bool serial = choice.demand.shares == 1;
   // A thread without a share, such as one that drives MPI's progress, should find the cores that the workers leave free.
   if (choice.best_first.empty() || (workers == 1 && !serial)) return process_affinity();
@@ -135,7 +159,9 @@ cpu_set_t chosen_cores(int workers) {
   return cpus;
 }
 
-cpu_set_t cores_of_lone_worker(int workers) { return is_timed_run() ? chosen_cores(workers) : process_affinity(); }
+cpu_set_t cores_of_lone_worker(int workers) {
+  return is_timed_run() || choice_of_process().confined ? chosen_cores(workers) : process_affinity();
+}
 
 int shares_beside_ranks() {
   const ChosenCores& choice = choice_of_process();

@@ -2,7 +2,7 @@
 //
 // Synchronous workers wait for the slowest one, and exchange data through their caches. So they take the fastest kind of
 // core first, and stay within one L3 cache, or else one socket, while they fit. Of equal caches a run takes the one on
-// which the kernel has started it, so that simultaneous runs do not all take the first.
+// which the kernel has started it, and then the next ones, so that simultaneous runs do not all take the first.
 #pragma once
 
 #include <sched.h>
@@ -41,6 +41,21 @@ class CoreChoice {
 
  private:
   bool holds_;
+};
+
+// While this object lives, the calling thread and all workers keep to one CPU of each of the best `cores` cores. It is
+// for benchmarks that must not occupy a whole machine.
+class ConfinedCores {
+ public:
+  explicit ConfinedCores(int cores);
+  ~ConfinedCores();
+  ConfinedCores(const ConfinedCores&) = delete;
+  ConfinedCores& operator=(const ConfinedCores&) = delete;
+
+  const cpu_set_t& cpus() const { return cpus_; }
+
+ private:
+  cpu_set_t cpus_{};
 };
 
 // Makes a choice for any number of workers, which holds whenever no CoreChoice lives. It is for programs such as

@@ -60,6 +60,21 @@ def test_workers_stay_in_the_cache_and_socket_where_the_run_started(tmp_path, op
     assert shares(tmp_path, f"{PPO} {options}", server(current_core=13)) == expected
 
 
+@pytest.mark.parametrize(("start", "expected"), [(4, range(4, 12)), (12, [0, 1, 2, 3, 12, 13, 14, 15])])
+@pytest.mark.parametrize("topology", ["package:1 l3:4 core:4 pu:2", "package:4 l3:1 core:4 pu:2"])
+def test_further_caches_follow_in_a_circle_from_the_runs_own(tmp_path, topology, start, expected):
+    machine = server(current_core=start) | {"HWLOC_SYNTHETIC": topology}
+    assert shares(tmp_path, f"{PPO} --collect threads --workers 8", machine) == [[core] for core in expected]
+
+
+@pytest.mark.parametrize("row", ["serial", "learner_threads", "processes_split"])
+def test_a_busy_benchmark_and_its_neighbours_keep_to_two_cores(tmp_path, row):
+    options = f"--benchmark_filter=ppo/busy_neighbour/{row} --benchmark_min_time=0.0001"
+    found = shares(tmp_path, options, server(current_core=13), PRL.parent / "benchmarks/training_round")
+    # After the row, the program returns to all cores, or to the cache that it had chosen.
+    assert [cores for cores in found if len(cores) < 4] == [[12], [12, 13], [13]]
+
+
 def test_the_workers_of_a_micro_benchmark_get_the_fastest_cores_too(tmp_path):
     options = "--benchmark_filter=version/threads --benchmark_min_time=0.0001"
     found = shares(tmp_path, options, imitated_hybrid(tmp_path, LAPTOP), PRL.parent / "benchmarks/schedule")
