@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <cstdlib>
 #include <fstream>
 #include <sstream>
@@ -19,6 +20,8 @@ namespace {
 constexpr double kShortestIntervalSeconds = 0.25;
 constexpr double kIntervalSecondsPerThread = 0.01;
 constexpr double kIntervalSecondsPerProcess = 0.0005;
+// A group that uses less of its CPU quota is taken not to be throttled.
+constexpr double kUsedShareOfThrottling = 0.8;
 
 std::vector<int> numbered_entries(const std::filesystem::path& folder) {
   std::vector<int> numbers;
@@ -54,28 +57,6 @@ ProcessStat read_process_stat(const std::filesystem::path& folder) {
   return stat;
 }
 
-// The kernel measures idle time exactly, but only samples busy time. So the busy time is taken to be the remainder.
-double busy_seconds_in_stat(const std::filesystem::path& file, const cpu_set_t& cpus, double now) {
-  // Programs of a lower priority give way to the run.
-  const bool outranks_nice = getpriority(PRIO_PROCESS, 0) <= 0;
-  double seconds = 0.0;
-  std::ifstream stat(file);
-  std::string line;
-  std::getline(stat, line);  // The first line is the sum of the others.
-  while (std::getline(stat, line) && line.starts_with("cpu")) {
-    std::istringstream fields(line.substr(3));
-    std::size_t cpu = 0;
-    fields >> cpu;
-    if (cpu >= CPU_SETSIZE || !CPU_ISSET(cpu, &cpus)) continue;
-    std::array<double, 8> ticks{};
-    for (double& count : ticks) fields >> count;
-    const auto [user, nice, system, idle, io_wait, irq, soft_irq, stolen] = ticks;
-    const double unused = idle + io_wait + stolen + (outranks_nice ? nice : 0.0);
-    seconds += now - unused / static_cast<double>(sysconf(_SC_CLK_TCK));
-  }
-  return seconds;
-}
-
 bool has_mpi_rank(const std::filesystem::path& folder) {
   std::ifstream variables(folder / "environ");
   for (std::string variable; std::getline(variables, variable, '\0');) {
@@ -94,7 +75,36 @@ int launcher_of_this_rank() {
   }
 }
 
-ContentionWatch::ContentionWatch(int root, std::filesystem::path proc) : root_(root), proc_(std::move(proc)) {}
+ContentionWatch::ContentionWatch(int root, std::filesystem::path proc, std::filesystem::path cgroups)
+    : root_(root), proc_(std::move(proc)), cgroups_(std::move(cgroups)) {}
+
+void ContentionWatch::find_quotas() {
+  std::string membership;
+  std::getline(std::ifstream(proc_ / std::to_string(root_) / "cgroup"), membership, '\0');
+  quotas_ = control_groups(membership, cgroups_, "cpu");
+  std::erase_if(quotas_, [](const ControlGroup& group) { return std::isinf(group.cores()); });
+}
+
+// The kernel measures idle time exactly, but only samples busy time. So the busy time is taken to be the remainder.
+void ContentionWatch::read_cpus(const cpu_set_t& cpus, Reading& reading) const {
+  const bool outranks_nice = getpriority(PRIO_PROCESS, 0) <= 0;
+  const auto ticks_per_second = static_cast<double>(sysconf(_SC_CLK_TCK));
+  std::ifstream stat(proc_ / "stat");
+  std::string line;
+  std::getline(stat, line);  // The first line is the sum of the others.
+  while (std::getline(stat, line) && line.starts_with("cpu")) {
+    std::istringstream fields(line.substr(3));
+    std::size_t cpu = 0;
+    fields >> cpu;
+    if (cpu >= CPU_SETSIZE || !CPU_ISSET(cpu, &cpus)) continue;
+    std::array<double, 8> ticks{};
+    for (double& count : ticks) fields >> count;
+    const auto [user, nice, system, idle, io_wait, irq, soft_irq, stolen] = ticks;
+    const double outranked = outranks_nice ? nice : 0.0;
+    reading.busy_seconds += reading.moment - (idle + io_wait + stolen + outranked) / ticks_per_second;
+    reading.nice_seconds += outranked / ticks_per_second;
+  }
+}
 
 // Not every kernel lists a process's children, so each new process is asked for its parent.
 void ContentionWatch::list_processes() {
@@ -117,7 +127,11 @@ bool ContentionWatch::belongs_to_run(int process) const {
 }
 
 ContentionWatch::Reading ContentionWatch::read(double now, const cpu_set_t& cpus) {
-  Reading reading{now, busy_seconds_in_stat(proc_ / "stat", cpus, now), 0.0, {}};
+  if (parents_.empty()) find_quotas();
+  Reading reading;
+  reading.moment = now;
+  read_cpus(cpus, reading);
+  for (const ControlGroup& group : quotas_) reading.quota_seconds.push_back(group.used_seconds());
   list_processes();
   for (const auto& [process, parent] : parents_) {
     if (!belongs_to_run(process)) continue;
@@ -133,26 +147,53 @@ ContentionWatch::Reading ContentionWatch::read(double now, const cpu_set_t& cpus
   return reading;
 }
 
+Contention ContentionWatch::since(const Reading& before) const {
+  Contention interval{last_.moment - before.moment, last_.running_seconds - before.running_seconds};
+  double longest_wait = 0.0;
+  for (const auto& [thread, waited] : last_.waiting_seconds) {
+    const double wait = waited - (before.waiting_seconds.contains(thread) ? before.waiting_seconds.at(thread) : 0.0);
+    interval.waiting_seconds += wait;
+    longest_wait = std::max(longest_wait, wait);
+  }
+  interval.others_seconds = std::max(0.0, last_.busy_seconds - before.busy_seconds - interval.running_seconds);
+  // Programs with a nice value give way only within their own control group, and only partly (sched(7)).
+  interval.others_seconds += std::min(last_.nice_seconds - before.nice_seconds, interval.waiting_seconds);
+
+  // A quota throttles all programs of its group together, whichever CPUs they use.
+  double rivals_seconds = interval.others_seconds;
+  for (std::size_t group = 0; group < quotas_.size(); ++group) {
+    const double cores = quotas_[group].cores();
+    const double used = last_.quota_seconds[group] - before.quota_seconds[group];
+    const double of_others = std::max(0.0, used - interval.running_seconds);
+    interval.spare_quota = std::min(interval.spare_quota, cores - of_others / interval.seconds);
+    const bool throttles = used >= kUsedShareOfThrottling * cores * interval.seconds;
+    if (throttles) rivals_seconds = std::max(rivals_seconds, of_others);
+  }
+  interval.lost_seconds = std::min(interval.waiting_seconds, rivals_seconds);
+  if (interval.lost_seconds > 0.0) {
+    interval.longest_lost_seconds = longest_wait * interval.lost_seconds / interval.waiting_seconds;
+  }
+  return interval;
+}
+
 std::optional<Contention> ContentionWatch::read_if_due(double now, const cpu_set_t& cpus) {
   // The first reading costs most, and very short runs are spared it.
   if (!due_) due_ = now + kShortestIntervalSeconds;
   if (now < *due_) return std::nullopt;
-  Reading before = std::exchange(last_, read(now, cpus));
+  const Reading before = std::exchange(last_, read(now, cpus));
   const auto threads = static_cast<double>(last_.waiting_seconds.size());
   const auto processes = static_cast<double>(parents_.size());
   due_ = now + kShortestIntervalSeconds + kIntervalSecondsPerThread * threads + kIntervalSecondsPerProcess * processes;
-  Contention interval{now - before.moment, last_.running_seconds - before.running_seconds};
   // A process that has ended without being awaited has taken its CPU time with it.
-  if (before.waiting_seconds.empty() || interval.running_seconds < 0.0) return std::nullopt;
+  if (before.waiting_seconds.empty() || last_.running_seconds < before.running_seconds) return std::nullopt;
 
-  double waiting_seconds = 0.0;
-  for (const auto& [thread, waited] : last_.waiting_seconds) waiting_seconds += waited - before.waiting_seconds[thread];
-  interval.others_seconds = std::max(0.0, last_.busy_seconds - before.busy_seconds - interval.running_seconds);
-  interval.lost_seconds = std::min(waiting_seconds, interval.others_seconds);
+  const Contention interval = since(before);
   total_.seconds += interval.seconds;
   total_.running_seconds += interval.running_seconds;
   total_.lost_seconds += interval.lost_seconds;
   total_.others_seconds += interval.others_seconds;
+  total_.waiting_seconds += interval.waiting_seconds;
+  total_.longest_lost_seconds += interval.longest_lost_seconds;
   return interval;
 }
 
