@@ -113,7 +113,10 @@ double ThreadCollector::collect_in_team(const std::atomic<bool>& stop) {
   double started_seconds = 0.0;
   idle_threads()->run([&](int worker) {
     if (worker == 0) started_seconds = monotonic_seconds();
+    const bool watched = worker == 0 && sleep_watch_ != nullptr && sleep_watch_->is_due(started_seconds);
+    const ThreadClocks before = watched ? clocks_of_this_thread() : ThreadClocks{};
     for (Part& part : parts_of_worker(worker)) collect_part(part, stop);
+    if (watched) sleep_watch_->add(before, clocks_of_this_thread());
   });
   return started_seconds;
 }

@@ -30,6 +30,7 @@
 #include "parallel/collect/collector.hpp"
 #include "parallel/collect/cut_rounds.hpp"
 #include "parallel/collect/environment_division.hpp"
+#include "parallel/host/sleep_watch.hpp"
 #include "parallel/transport/thread_team.hpp"
 
 namespace prl {
@@ -61,6 +62,9 @@ class ThreadCollector final : public Collector {
   // Deals the environments to `count` new actors, which go on from step `step` of the run. This needs a finished round
   // that has kept its states, or whole episodes. set_workers() must follow.
   void replace_actors(int count, const ActorFactory& make_actor, std::uint64_t step);
+
+  // From the next round on, `watch` times worker 0's steps. This is not for a plan with a grain.
+  void watch_sleep(SleepWatch& watch) { sleep_watch_ = &watch; }
 
  private:
   // What a worker takes at a time. On a cache line of its own: workers write theirs at the same time.
@@ -99,6 +103,7 @@ class ThreadCollector final : public Collector {
   tbb::task_arena arena_;
   CommunicationLedger ledger_;
   std::optional<ThreadTeam> team_;  // without a grain, from its first use
+  SleepWatch* sleep_watch_ = nullptr;
 };
 
 }  // namespace prl

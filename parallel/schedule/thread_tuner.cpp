@@ -16,33 +16,47 @@ constexpr double kPausePerLostSecondOfMore = 50.0;
 constexpr double kLongestPauseByAgeSeconds = 60.0;
 // More threads must be this much faster, so that a tie goes to fewer.
 constexpr double kLeastGainOfThreads = 1.02;
+// A smaller gain may be noise.
+constexpr double kClearGain = 1.1;
 // A core still counts as free if others use this share of it.
 constexpr double kToleratedLoad = 0.3;
 constexpr double kToleratedLostShare = 0.1;
 // A run that computes always wants at least one core. Below this share its steps block, and its threads need no cores.
 constexpr double kLeastBusyShare = 0.8;
+// A serial round may take as long as a round of all threads together, so the run must be this many times as old.
+constexpr double kAgePerSerialRound = 100.0;
+
+constexpr std::array kPhases = {&ThreadCounts::collecting, &ThreadCounts::learning};
 
 int count_at_most(const std::vector<int>& counts, int limit) {
   return *(std::ranges::upper_bound(counts, std::max(1, limit)) - 1);
 }
 
-int count_above(const std::vector<int>& counts, int count) {
-  const auto above = std::ranges::upper_bound(counts, count);
-  return above == counts.end() ? count : *above;
+// The count that lies so many places above `count` in the list, or else the list's nearer end.
+int count_beside(const std::vector<int>& counts, int count, std::ptrdiff_t places) {
+  const std::ptrdiff_t place = std::ranges::lower_bound(counts, count) - counts.begin() + places;
+  return *(counts.begin() + std::clamp<std::ptrdiff_t>(place, 0, std::ssize(counts) - 1));
+}
+
+ThreadCounts only_phase(std::size_t phase, ThreadCounts threads) {
+  threads.*kPhases[1 - phase] = 0;
+  return threads;
 }
 
 }  // namespace
 
-ThreadTuner::ThreadTuner(std::vector<int> collecting, std::vector<int> learning)
-    : collecting_(std::move(collecting)),
-      learning_(std::move(learning)),
-      chosen_{collecting_.back(), learning_.back()},
-      running_(chosen_),
-      most_cores_(chosen_.cores()) {}
+ThreadTuner::ThreadTuner(std::vector<int> collecting, std::vector<int> learning, std::optional<int> cores)
+    : counts_{std::move(collecting), std::move(learning)},
+      cores_(cores.value_or(std::max(counts_[0].back(), counts_[1].back()))),
+      free_cores_(cores_),
+      chosen_(within_limit(limit())),
+      running_(chosen_) {}
+
+ThreadCounts ThreadTuner::limit() const { return {steps_block_ ? counts_[0].back() : free_cores_, free_cores_}; }
 
 ThreadCounts ThreadTuner::within_limit(ThreadCounts threads) const {
-  return {count_at_most(collecting_, std::min(threads.collecting, most_cores_)),
-          count_at_most(learning_, std::min(threads.learning, most_cores_))};
+  return {count_at_most(counts_[0], std::min(threads.collecting, limit().collecting)),
+          count_at_most(counts_[1], std::min(threads.learning, limit().learning))};
 }
 
 void ThreadTuner::run_with(ThreadCounts threads) {
@@ -51,76 +65,150 @@ void ThreadTuner::run_with(ThreadCounts threads) {
   since_change_ = {};
 }
 
-void ThreadTuner::add_round(double seconds, long steps) {
-  const bool follows_change = since_change_.steps == 0.0;
-  const auto counted_steps = static_cast<double>(std::max(1L, steps));
+void ThreadTuner::add_round(double seconds, long steps, std::optional<double> learning_seconds) {
+  knows_phases_ = learning_seconds.has_value();
+  const auto add_to = [&](Window& window) {
+    const double learning = learning_seconds.value_or(seconds / 2);
+    window.phase_seconds[0] += seconds - learning;
+    window.phase_seconds[1] += learning;
+    window.steps += static_cast<double>(std::max(1L, steps));
+    ++window.rounds;
+  };
   age_seconds_ += seconds;
-  since_change_.seconds += seconds;
-  since_change_.steps += counted_steps;
+  add_to(since_change_);
   // The round after a change starts threads and fills caches, which only a long round hides.
-  if (follows_change && seconds < 4 * kWindowSeconds) return;
-  window_.seconds += seconds;
-  window_.steps += counted_steps;
-  if (window_.seconds < kWindowSeconds) return;
+  if (since_change_.rounds == 1 && seconds < 4 * kWindowSeconds) return;
+  add_to(window_);
+  if (window_.seconds() < kWindowSeconds) return;
 
-  const double step_seconds = window_.seconds / window_.steps;
-  window_ = {};
-  if (running_ != chosen_) return end_trial(step_seconds);
-  step_seconds_ = {step_seconds_[1], step_seconds};
-  if (step_seconds_[0] > 0.0) begin_due_trial();
+  const Window window = std::exchange(window_, {});
+  if (running_ != chosen_) return end_trial(window);
+  last_windows_ = {last_windows_[1], window};
+  if (last_windows_[0].rounds > 0) begin_due_trial();
+}
+
+// A disturbance only ever adds time, so the faster window describes the choice.
+const ThreadTuner::Window& ThreadTuner::usual_window() const {
+  const auto& [older, newer] = last_windows_;
+  return older.rounds > 0 && older.step_seconds() < newer.step_seconds() ? older : newer;
+}
+
+bool ThreadTuner::begin_trial_if_due(ThreadCounts wanted) {
+  const ThreadCounts candidate = within_limit(wanted);
+  if (candidate == chosen_ || next_trial_[candidate] > age_seconds_) return false;
+  for (std::size_t phase = 0; phase < kPhases.size(); ++phase) {
+    const ThreadCounts count = only_phase(phase, candidate);
+    if (count != only_phase(phase, chosen_) && next_trial_[count] > age_seconds_) return false;
+  }
+  run_with(candidate);
+  return true;
 }
 
 void ThreadTuner::begin_due_trial() {
   const auto [collecting, learning] = chosen_;
-  const ThreadCounts more{count_above(collecting_, collecting), count_above(learning_, learning)};
-  const auto candidates = std::to_array<ThreadCounts>({{most_cores_, most_cores_},
+  const ThreadCounts more{count_beside(counts_[0], collecting, 1), count_beside(counts_[1], learning, 1)};
+  const auto candidates = std::to_array<ThreadCounts>({limit(),
                                                        {collecting - 1, learning - 1},
                                                        {collecting - 1, learning},
                                                        {collecting, learning - 1},
                                                        more,
                                                        {more.collecting, learning},
-                                                       {collecting, more.learning},
-                                                       {1, 1}});
+                                                       {collecting, more.learning}});
   for (const ThreadCounts wanted : candidates) {
-    const ThreadCounts candidate = within_limit(wanted);
-    if (candidate != chosen_ && next_trial_[candidate] <= age_seconds_) return run_with(candidate);
+    if (begin_trial_if_due(wanted)) return;
   }
+  const double serial_seconds = usual_window().round_seconds() * chosen_.cores();
+  if (serial_seconds <= std::max(kWindowSeconds, age_seconds_ / kAgePerSerialRound)) begin_trial_if_due({1, 1});
 }
 
-void ThreadTuner::end_trial(double step_seconds) {
-  // A disturbance only ever adds time, so the faster window describes the choice.
-  const double usual_seconds = std::ranges::min(step_seconds_);
-  const double speedup = usual_seconds / step_seconds;
+double ThreadTuner::pause_after_loss(double lost_seconds, bool may_recover) const {
+  const double pause_by_age = std::min(age_seconds_ - chosen_at_seconds_, kLongestPauseByAgeSeconds);
+  return std::max(pause_by_age, lost_seconds * (may_recover ? kPausePerLostSecondOfMore : kPausePerLostSecond));
+}
+
+// The seconds by which the trial's phase was slower than the choice's in each step, or 0 if it had the same threads.
+double ThreadTuner::excess_of_step(std::size_t phase, const Window& trial) const {
+  if (running_.*kPhases[phase] == chosen_.*kPhases[phase]) return 0.0;
+  const Window& usual = usual_window();
+  return trial.phase_seconds[phase] / trial.steps - usual.phase_seconds[phase] / usual.steps;
+}
+
+// Returns the phase's count for the trial that follows this one. A faster phase moves on by `places`.
+int ThreadTuner::judge_phase(std::size_t phase, const Window& trial, int places) {
+  const int former = chosen_.*kPhases[phase];
+  const int tried = running_.*kPhases[phase];
+  if (tried == former) return former;
+  const double excess_seconds = excess_of_step(phase, trial);
+  if (excess_seconds < 0.0) return count_beside(counts_[phase], tried, tried > former ? places : -places);
+  // The count has lost in its own phase, so it needs no further trial with the other phase's former count.
+  const bool changed_both = only_phase(1 - phase, running_) != only_phase(1 - phase, chosen_);
+  if (knows_phases_ && changed_both) {
+    const double pause = pause_after_loss(excess_seconds * since_change_.steps, tried > former);
+    next_trial_[only_phase(phase, running_)] = age_seconds_ + pause;
+  }
+  return former;
+}
+
+void ThreadTuner::end_trial(const Window& trial) {
+  const Window usual = usual_window();
+  const double speedup = usual.step_seconds() / trial.step_seconds();
   const bool has_more = running_.collecting + running_.learning > chosen_.collecting + chosen_.learning;
-  if (speedup >= (has_more ? kLeastGainOfThreads : 1.0)) {
-    // The former choice soon gets a trial of its own, in case it has lost by chance.
-    next_trial_[chosen_] = age_seconds_ + 4 * since_change_.seconds;
+  // Threads that were slower in their own phase must not win by the other phase's noise.
+  const bool gains_directly = excess_of_step(0, trial) + excess_of_step(1, trial) <= 0.0;
+  const double least_gain_of_fewer = gains_directly ? 1.0 : kClearGain;
+  const bool wins = speedup >= (has_more ? kLeastGainOfThreads : least_gain_of_fewer);
+  const int places_after_win = speedup >= kClearGain ? 2 : 1;
+  const int places = wins ? places_after_win : 0;
+  const ThreadCounts next{judge_phase(0, trial, places), judge_phase(1, trial, places)};
+  if (wins) {
+    // The former choice gets a trial of its own, in case it has lost by chance. That comes soon if it is cheap.
+    const double gained_seconds = (speedup - 1) * trial.round_seconds();
+    const double pause = std::max(4 * since_change_.seconds(), kPausePerLostSecondOfMore * gained_seconds);
+    next_trial_[chosen_] = age_seconds_ + pause;
+    // Each further gain also adds to what a trial of the most threads would lose.
+    const ThreadCounts most = within_limit(limit());
+    if (most != chosen_ && most != running_) next_trial_[most] += kPausePerLostSecond * gained_seconds;
     chosen_ = running_;
     chosen_at_seconds_ = age_seconds_;
-    step_seconds_ = {0.0, step_seconds};
-    return;
+    last_windows_ = {Window{}, trial};
+  } else {
+    const double lost_seconds = since_change_.seconds() - usual.step_seconds() * since_change_.steps;
+    next_trial_[running_] = age_seconds_ + pause_after_loss(lost_seconds, has_more && speedup > kHopelessSpeedup);
+    run_with(chosen_);
   }
-  const double lost_seconds = since_change_.seconds - usual_seconds * since_change_.steps;
-  const double pause_by_age = std::min(age_seconds_ - chosen_at_seconds_, kLongestPauseByAgeSeconds);
-  const bool may_recover = has_more && speedup > kHopelessSpeedup;
-  const double pause_by_loss = lost_seconds * (may_recover ? kPausePerLostSecondOfMore : kPausePerLostSecond);
-  next_trial_[running_] = age_seconds_ + std::max(pause_by_loss, pause_by_age);
-  run_with(chosen_);
+  begin_trial_if_due(next);
 }
 
 void ThreadTuner::add_contention(const Contention& interval, int cpus) {
-  int free_cores = std::max(1, static_cast<int>(cpus - interval.others_seconds / interval.seconds + kToleratedLoad));
-  // Threads that hardly wait for their cores are in nobody's way.
-  if (interval.lost_share() < kToleratedLostShare) free_cores = std::max(free_cores, chosen_.cores());
+  const double spare_cpus = std::min(cpus - interval.others_seconds / interval.seconds, interval.spare_quota);
+  int free_cores = static_cast<int>(spare_cpus + kToleratedLoad);
+  // Threads that hardly wait for their cores are in nobody's way. A round waits for the one that waits longest.
+  const double lost_share = std::max(interval.lost_share(), interval.largest_lost_share());
+  if (lost_share < kToleratedLostShare) free_cores = std::max(free_cores, chosen_.cores());
   const bool mostly_sleeps = interval.wanted_seconds() < kLeastBusyShare * interval.seconds;
   if (mostly_sleeps) free_cores = cpus;
-  if (free_cores > most_cores_) chosen_at_seconds_ = age_seconds_;
-  most_cores_ = free_cores;
+  free_cores = std::clamp(free_cores, 1, cores_);
+  if (free_cores > free_cores_) chosen_at_seconds_ = age_seconds_;
+  free_cores_ = free_cores;
+  keep_to_limit();
+}
+
+void ThreadTuner::set_steps_block(bool block) {
+  if (std::exchange(steps_block_, block) == block) return;
+  keep_to_limit();
+  // More threads may gain so much that their trial does not wait for a second window.
+  if (block && last_windows_[1].rounds > 0) begin_trial_if_due(limit());
+}
+
+void ThreadTuner::keep_to_limit() {
+  const auto exceeds = [most = limit()](ThreadCounts threads) {
+    return threads.collecting > most.collecting || threads.learning > most.learning;
+  };
   // The candidates beyond the limit are tried as soon as it rises.
-  std::erase_if(next_trial_, [this](const auto& trial) { return trial.first.cores() > most_cores_; });
-  if (std::max(chosen_.cores(), running_.cores()) <= most_cores_) return;
+  std::erase_if(next_trial_, [&](const auto& trial) { return exceeds(trial.first); });
+  if (!exceeds(chosen_) && !exceeds(running_)) return;
   chosen_ = within_limit(chosen_);
-  step_seconds_ = {};
+  last_windows_ = {};
   run_with(chosen_);
 }
 

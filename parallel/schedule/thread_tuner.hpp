@@ -4,12 +4,17 @@
 // one step up or down in either phase or both, or the serial run. A faster trial becomes the choice. A slower one is
 // repeated only after a pause that grows with the time that it has lost, and with the age of the choice.
 //
+// A trial costs at least a round, so long rounds allow only a few. Each trial therefore leads to the next one by its
+// phases: a phase that became faster moves further, and one that became slower goes back.
+//
 // Timing alone would never leave a core to another program, since more threads win a larger share of a busy machine.
-// So the threads are also limited to the cores that others leave free.
+// So the threads are also limited to the cores that others leave free. Rollout threads whose steps block are exempt.
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "parallel/host/contention.hpp"
@@ -19,40 +24,60 @@ namespace prl {
 
 class ThreadTuner {
  public:
-  // Each list has the possible numbers of threads, ascending from 1. The first choice is the largest of both.
-  ThreadTuner(std::vector<int> collecting, std::vector<int> learning);
+  // Each list has the possible numbers of threads, ascending from 1. The first choice is the largest of both that fits
+  // the run's `cores`.
+  ThreadTuner(std::vector<int> collecting, std::vector<int> learning, std::optional<int> cores = {});
 
   // The numbers for the next round.
   ThreadCounts threads() const { return running_; }
 
-  // Takes the time of a round with threads(), which includes any change to them.
-  void add_round(double seconds, long steps);
+  // Takes the time of a round with threads(), which includes any change to them. `learning_seconds` is a part of it.
+  void add_round(double seconds, long steps, std::optional<double> learning_seconds = {});
 
-  // Takes what other programs have lately used of the run's `cpus` CPUs.
+  // Takes what other programs have lately used of the run's `cpus` CPUs and of its CPU quota.
   void add_contention(const Contention& interval, int cpus);
 
+  // Says whether the rollout threads sleep in their steps, and so may be more than the cores.
+  void set_steps_block(bool block);
+
  private:
+  // The arrays by phase have collecting first.
   struct Window {
-    double seconds = 0.0;
+    std::array<double, 2> phase_seconds{};
     double steps = 0.0;
+    long rounds = 0;
+
+    double seconds() const { return phase_seconds[0] + phase_seconds[1]; }
+    double step_seconds() const { return seconds() / steps; }
+    double round_seconds() const { return seconds() / static_cast<double>(rounds); }
   };
 
+  ThreadCounts limit() const;
   ThreadCounts within_limit(ThreadCounts threads) const;
+  void keep_to_limit();
+  const Window& usual_window() const;
+  double pause_after_loss(double lost_seconds, bool may_recover) const;
+  bool begin_trial_if_due(ThreadCounts wanted);
   void begin_due_trial();
-  void end_trial(double step_seconds);
+  double excess_of_step(std::size_t phase, const Window& trial) const;
+  int judge_phase(std::size_t phase, const Window& trial, int places);
+  void end_trial(const Window& trial);
   void run_with(ThreadCounts threads);
 
-  std::vector<int> collecting_;
-  std::vector<int> learning_;
+  std::array<std::vector<int>, 2> counts_;  // by phase
+  int cores_;
+  int free_cores_;
+  bool steps_block_ = false;
+  bool knows_phases_ = false;
   ThreadCounts chosen_;
   ThreadCounts running_;  // It differs from chosen_ during a trial.
-  int most_cores_;
   double age_seconds_ = 0.0;
   double chosen_at_seconds_ = 0.0;  // the age at which a trial last won, or cores became free
   Window window_;
   Window since_change_;
-  std::array<double, 2> step_seconds_{};       // of the choice's last two windows, or 0 before those
-  std::map<ThreadCounts, double> next_trial_;  // as an age
+  std::array<Window, 2> last_windows_{};  // the choice's last two, which are empty at first
+  // The age from which each candidate may be tried again. A count of 0 stands for any count in that phase.
+  std::map<ThreadCounts, double> next_trial_;
 };
 
 }  // namespace prl

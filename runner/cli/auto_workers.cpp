@@ -17,13 +17,6 @@ int most_threads(const RunConfiguration& c) {
   return std::max(1, describe_machine().cores_of_process / c.module.threads);
 }
 
-// Why another division of the environments could change the result, or '' if it cannot.
-std::string why_one_rollout_thread(const RunConfiguration& c) {
-  if (environment_of(c).info().vectorised) return "a vector environment may draw other numbers when it is divided";
-  if (c.network.module != nullptr && !c.network.module->exact()) return "the module's outputs depend on its batch";
-  return "";
-}
-
 bool could_use_twice_the_shards(RunConfiguration c) {
   c.shards *= 2;
   try {
@@ -59,6 +52,12 @@ void check_auto_workers(const TrainOptions& options) {
           "--threads-per-worker and --inference");
 }
 
+std::string why_one_rollout_thread(const RunConfiguration& c) {
+  if (environment_of(c).info().vectorised) return "a vector environment may draw other numbers when it is divided";
+  if (c.network.module != nullptr && !c.network.module->exact()) return "the module's outputs depend on its batch";
+  return "";
+}
+
 void allow_most_threads(RunConfiguration& c) {
   const int most = most_threads(c);
   c.collect = CollectMode::kThreads;
@@ -78,7 +77,7 @@ void print_chosen_threads(const RunConfiguration& c, const TrainingResult& resul
   for (const ThreadChange& change : result.thread_changes) rounds_with[change.threads] += change.rounds;
   const auto [usual, rounds] = *std::ranges::max_element(rounds_with, {}, [](const auto& use) { return use.second; });
   fmt::print("  threads     {} of {} for rollouts and {} of {} for learning, in {} of {} rounds\n", usual.collecting,
-             c.workers, usual.learning, c.learner_threads, rounds, result.counted_rounds());
+             std::max(c.workers, usual.collecting), usual.learning, c.learner_threads, rounds, result.counted_rounds());
   const double learning_share = result.sum().learn / result.sum().total();
   if (usual.learning < c.learner_threads || learning_share < 0.5 || !could_use_twice_the_shards(c)) return;
   fmt::print(

@@ -30,7 +30,11 @@ ContentionReport::ContentionReport(int threads, bool uses_mpi, bool could_adapt)
 }
 
 ContentionReport::ContentionReport(const RunConfiguration& c)
-    : ContentionReport(c.auto_workers ? 1 : core_demand_of(c).shares, mode_of(c).uses_mpi, !mode_of(c).asynchronous) {}
+    : ContentionReport(c.auto_workers ? 1 : core_demand_of(c).shares, mode_of(c).uses_mpi, !mode_of(c).asynchronous) {
+  waits_for_slowest_ = !mode_of(c).asynchronous && core_demand_of(c).shares > 1;
+}
+
+void ContentionReport::advise_no_fewer_threads() { remedy_ = remedy_for_contention(1, false); }
 
 void ContentionReport::read_if_due() {
   // A run that takes turns is stopped while the others work.
@@ -39,8 +43,13 @@ void ContentionReport::read_if_due() {
 
 std::string ContentionReport::finding() const {
   const Contention& total = watch_.total();
-  if (total.seconds < kShortestJudgedSeconds || total.lost_share() < kNotableLostShare) return "";
-  return fmt::format("the run's threads lost {:.0f} % of their time to other programs", 100 * total.lost_share());
+  if (total.seconds < kShortestJudgedSeconds) return "";
+  if (total.lost_share() >= kNotableLostShare) {
+    return fmt::format("the run's threads lost {:.0f} % of their time to other programs", 100 * total.lost_share());
+  }
+  if (!waits_for_slowest_ || total.largest_lost_share() < kNotableLostShare) return "";
+  return fmt::format("the run's slowest thread lost {:.0f} % of its time to other programs",
+                     100 * total.largest_lost_share());
 }
 
 void ContentionReport::add_to(Json& record) const {
@@ -49,7 +58,8 @@ void ContentionReport::add_to(Json& record) const {
   if (total.seconds == 0.0) return;
   entry = {{"measured_seconds", total.seconds},
            {"lost_share", total.lost_share()},
-           {"cores_of_others", total.others_seconds / total.seconds}};
+           {"cores_of_others", total.others_seconds / total.seconds},
+           {"largest_lost_share", total.largest_lost_share()}};
   if (!finding().empty()) entry["warning"] = finding() + ": " + remedy_;
 }
 

@@ -17,6 +17,10 @@ class ContentionReport {
   // Worker 0 calls this often while the workers are alive.
   void read_if_due();
 
+  const Contention& total() const { return watch_.total(); }
+  // Workers whose steps block need no cores of their own, so fewer of them would only be slower.
+  void advise_no_fewer_threads();
+
   void add_to(Json& record) const;
   void print() const;
 
@@ -26,6 +30,7 @@ class ContentionReport {
 
   ContentionWatch watch_;
   std::string remedy_;
+  bool waits_for_slowest_ = false;  // of several synchronous threads
 };
 
 }  // namespace prl

@@ -7,6 +7,7 @@
 #include "core/simulator.hpp"
 #include "envs/external/python_module.hpp"
 #include "envs/runtime/environment_warnings.hpp"
+#include "runner/cli/rollout_hints.hpp"
 #include "runner/io/accounting_record.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/checkpoint.hpp"
@@ -137,6 +138,7 @@ void RunOutputs::finish(const TrainingResult& result, RoundRunner& rounds, const
   }
   if (unsaved_best_) errors_.attempt([&, &best = *unsaved_best_] { save_policy(options_.save_best_policy, best); });
   if (error.empty() && !result.interrupted) errors_.attempt([&] { check_saved_module(result.parameters); });
+  if (steps_blocked(configuration_, result, contention_.total())) contention_.advise_no_fewer_threads();
   if (options_.record.empty()) return;
   errors_.attempt([&] {
     record_ = record_json(command_, configuration_, describe_machine(), result);

@@ -20,6 +20,7 @@
 #include "runner/cli/lag_report.hpp"
 #include "runner/cli/memory_demand.hpp"
 #include "runner/cli/progress.hpp"
+#include "runner/cli/rollout_hints.hpp"
 #include "runner/cli/run_outputs.hpp"
 #include "runner/cli/run_summary.hpp"
 #include "runner/cli/tensorboard_log.hpp"
@@ -215,7 +216,10 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     print_summary(configuration, result);
     if (accounting) print_shares(*accounting);
     print_lag(configuration, result);
-    if (configuration.auto_workers) print_chosen_threads(configuration, result);
+    if (configuration.auto_workers) {
+      print_chosen_threads(configuration, result);
+      print_rollout_hint(configuration, result, outputs.contention().total());
+    }
     outputs.contention().print();
     print_files({options.record, options.save_policy, options.save_best_policy, configuration.checkpoint.file,
                  options.trace, options.tensorboard});

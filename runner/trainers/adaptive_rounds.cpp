@@ -2,24 +2,40 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
+#include <system_error>
 
+#include "envs/external/python_request.hpp"
 #include "parallel/collect/thread_collector.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/usable_cores.hpp"
 #include "runner/io/checkpoint.hpp"
+#include "runner/process/turns.hpp"
 
 namespace prl {
 namespace {
 
+// Each thread costs a stack and an actor, and a limit on processes counts threads too.
+constexpr int kMostBlockingThreads = 256;
+
 // Each number is about two thirds of the next, since a smaller step would be lost in the noise of a trial.
-std::vector<int> possible_rollout_threads(const RunConfiguration& c) {
-  std::vector<int> counts = {c.workers};
+std::vector<int> rollout_threads_up_to(int most, int environments) {
+  std::vector<int> counts = {most};
   while (counts.front() > 1) {
     const int fewer = (2 * counts.front() + 1) / 3;
     // The largest part decides the time of a round, so more threads than it needs would gain nothing.
-    const int largest_part = (c.environments + fewer - 1) / fewer;
-    counts.insert(counts.begin(), (c.environments + largest_part - 1) / largest_part);
+    const int largest_part = (environments + fewer - 1) / fewer;
+    counts.insert(counts.begin(), (environments + largest_part - 1) / largest_part);
+  }
+  return counts;
+}
+
+std::vector<int> possible_rollout_threads(const RunConfiguration& c) {
+  std::vector<int> counts = rollout_threads_up_to(c.workers, c.environments);
+  if (!may_add_rollout_threads(c)) return counts;
+  for (const int count : rollout_threads_up_to(std::min(c.environments, kMostBlockingThreads), c.environments)) {
+    if (count > c.workers) counts.push_back(count);
   }
   return counts;
 }
@@ -35,6 +51,13 @@ std::vector<int> possible_learner_threads(const RunConfiguration& c, int most) {
   return counts;
 }
 
+bool may_add_rollout_threads(const RunConfiguration& c) {
+  // A thread also sleeps while an interpreter or a GPU computes for it, and those must not become more.
+  const bool computes_elsewhere =
+      is_hosted(c.environment) || c.network.module != nullptr || c.network.device != Device::kCpu;
+  return !computes_elsewhere && environment_of(c).info().state_bytes > 0;
+}
+
 AdaptiveRounds::AdaptiveRounds(const RunConfiguration& c, const NetworkLayout& layout, const CollectionPlan& plan,
                                const ActorFactory& make_actor)
     : CentralRounds(c, layout, std::make_unique<ThreadCollector>(plan, make_actor)),
@@ -43,9 +66,12 @@ AdaptiveRounds::AdaptiveRounds(const RunConfiguration& c, const NetworkLayout& l
       moves_environments_(environment_of(c).info().state_bytes > 0),
       changes_every_round_(std::getenv("PRL_FORCE_THREAD_CHANGES") != nullptr),
       rounds_done_(rounds_done_before(c)),
-      tuner_(possible_rollout_threads(c), possible_learner_threads(c, c.learner_threads)),
+      tuner_(possible_rollout_threads(c), possible_learner_threads(c, c.learner_threads),
+             std::max(c.workers, c.learner_threads)),
       threads_(tuner_.threads()),
-      watch_(getpid()) {}
+      watch_(getpid()) {
+  if (may_add_rollout_threads(c)) dynamic_cast<ThreadCollector&>(collector()).watch_sleep(sleep_watch_);
+}
 
 ThreadCounts AdaptiveRounds::next_threads() const {
   const RunConfiguration& c = configuration_;
@@ -68,20 +94,37 @@ void AdaptiveRounds::change_threads(ThreadCounts threads) {
     }
     workers.set_workers(threads.collecting);
   }
-  set_learner_threads(threads.learning);
   threads_ = threads;
+  // Threads that cannot be started must fail here, and not within the round.
+  workers.await_start();
+  set_learner_threads(threads.learning);
+}
+
+void AdaptiveRounds::change_threads_if_possible(ThreadCounts threads) {
+  try {
+    change_threads(threads);
+  } catch (const std::system_error&) {
+    if (threads.collecting <= configuration_.workers) throw;
+    // Only the threads of the configuration were known to fit the limits of this process.
+    lacks_threads_ = true;
+    tuner_.set_steps_block(false);
+    change_threads(tuner_.threads());
+  }
 }
 
 bool AdaptiveRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) {
   const double begin = monotonic_seconds();
   const ThreadCounts next = next_threads();
-  if (next != threads_ && !stop.load()) change_threads(next);
+  if (next != threads_ && !stop.load()) change_threads_if_possible(next);
   const double change_seconds = monotonic_seconds() - begin;
   if (!CentralRounds::run_round(stop, outcome)) return false;
   ++rounds_done_;
   outcome.seconds.collect += change_seconds;
   outcome.threads = threads_;
-  tuner_.add_round(outcome.seconds.total(), outcome.environment_steps);
+  tuner_.add_round(outcome.seconds.total(), outcome.environment_steps, outcome.seconds.learn);
+  tuner_.set_steps_block(sleep_watch_.blocks() && !lacks_threads_);
+  // A run that takes turns is stopped while the others work.
+  if (rounds_of_a_turn() > 0) return true;
   const cpu_set_t& cpus = process_affinity();
   if (const auto interval = watch_.read_if_due(monotonic_seconds(), cpus)) {
     tuner_.add_contention(*interval, CPU_COUNT(&cpus));

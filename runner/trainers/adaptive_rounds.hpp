@@ -5,6 +5,7 @@
 
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/host/contention.hpp"
+#include "parallel/host/sleep_watch.hpp"
 #include "parallel/schedule/thread_tuner.hpp"
 #include "runner/trainers/central_rounds.hpp"
 
@@ -13,9 +14,12 @@ namespace prl {
 // The numbers of learner threads up to `most` that can share the run's shards and networks evenly, in ascending order.
 std::vector<int> possible_learner_threads(const RunConfiguration& configuration, int most);
 
+// Whether the run can go beyond its `workers` when steps block, up to one thread for each environment.
+bool may_add_rollout_threads(const RunConfiguration& configuration);
+
 class AdaptiveRounds final : public CentralRounds {
  public:
-  // The configuration has the largest numbers of threads, and must outlive this object.
+  // The configuration has the largest numbers of threads that fit the cores, and must outlive this object.
   AdaptiveRounds(const RunConfiguration& configuration, const NetworkLayout& layout, const CollectionPlan& plan,
                  const ActorFactory& make_actor);
 
@@ -24,6 +28,7 @@ class AdaptiveRounds final : public CentralRounds {
  private:
   ThreadCounts next_threads() const;
   void change_threads(ThreadCounts threads);
+  void change_threads_if_possible(ThreadCounts threads);
 
   const RunConfiguration& configuration_;
   ActorFactory make_actor_;
@@ -33,6 +38,8 @@ class AdaptiveRounds final : public CentralRounds {
   ThreadTuner tuner_;
   ThreadCounts threads_;
   ContentionWatch watch_;
+  SleepWatch sleep_watch_;
+  bool lacks_threads_ = false;  // More threads than cores could not be started.
 };
 
 }  // namespace prl

@@ -1,5 +1,7 @@
 """--workers auto ends with the serial run's parameters, however its threads change."""
 
+import re
+
 import pytest
 from imitated_machine import imitated
 from program import digest, expect_usage_error, read_json, run, train
@@ -70,6 +72,43 @@ def test_the_mask_and_the_quota_limit_the_threads(tmp_path, quota, threads):
     machine = imitated(4) | {"FAKE_CPU_MAX": str(tmp_path / "quota")}
     first = train(tmp_path, "--workers auto --rounds 1 --shards 8", environment=machine)["thread_changes"][0]
     assert first["collecting"] == first["learning"] == threads
+
+
+BLOCKING = "--env CartPole-v1 --envs 8 --steps-per-round 16 --epochs 1 --rounds 3"
+TWO_CORES = {"PRL_ASSUME_CORES": "2"}
+
+
+def test_only_steps_that_block_get_more_rollout_threads_than_cores(tmp_path):
+    serial = digest(tmp_path, BLOCKING)
+    for cost, most in [("wait:25ms", 8), ("busy:10ms", 2)]:
+        record = train(tmp_path, BLOCKING, f"--workers auto --step-cost {cost}", environment=TWO_CORES)
+        assert max(change["collecting"] for change in record["thread_changes"]) == most
+        assert max(change["learning"] for change in record["thread_changes"]) <= 2
+        assert record["parameters_digest"] == serial
+        assert faults_of(record, "train") == []
+
+
+def summary(folder, options, cores=2):
+    words = f"train {options} --epochs 1 --final-episodes 0 --record run.json".split()
+    outcome = run(words, folder, environment={"PRL_ASSUME_CORES": str(cores)})
+    assert outcome.status == 0, outcome.errors
+    return outcome.output
+
+
+@pytest.mark.preloaded("gymnasium")
+def test_fixed_interpreters_that_block_get_the_options_for_more_workers(tmp_path):
+    options = "--env gym:CartPole-v1 --envs 4 --steps-per-round 8 --rounds 1 --step-cost wait:100ms"
+    advised = re.search(r"give (--workers 4.*) in place", summary(tmp_path, f"{options} --workers auto"))
+    record = read_json(tmp_path / "run.json")
+    assert record["thread_changes"][0]["collecting"] == 2
+    summary(tmp_path, f"{options} {advised[1]}")
+    assert read_json(tmp_path / "run.json")["parameters_digest"] == record["parameters_digest"]
+
+
+@pytest.mark.parametrize(("envs", "cores", "advised"), [(1, 2, ["2"]), (1, 6, ["4"]), (2, 2, [])])
+def test_the_summary_names_more_environments_where_they_limit_the_threads(tmp_path, envs, cores, advised):
+    options = f"--env CartPole-v1 --envs {envs} --steps-per-round 8 --rounds 1 --step-cost wait:50ms --workers auto"
+    assert re.findall(r"--envs (\d+)", summary(tmp_path, options, cores)) == advised
 
 
 @pytest.mark.parametrize(

@@ -1,5 +1,6 @@
 // The rule of --workers auto, on scripted round times.
 #include <algorithm>
+#include <cmath>
 #include <functional>
 #include <random>
 #include <vector>
@@ -48,6 +49,63 @@ double share_of_best(ThreadTuner& tuner, const RoundTime& time_of, int cores, do
   return rounds * best / elapsed;
 }
 
+// Each count is about two thirds of the next.
+std::vector<int> ladder(int most) {
+  std::vector<int> counts = {1, 2, 3, 4, 6, 8, 11, 16, 22, 32, 45, 64};
+  std::erase_if(counts, [most](int count) { return count > most; });
+  return counts;
+}
+
+// The numbers of threads among which 64 environments are worth dividing.
+std::vector<int> rollout_counts(int most) {
+  std::vector<int> counts = {1, 2, 3, 5, 7, 10, 16, 22, 32, 64};
+  std::erase_if(counts, [most](int count) { return count > most; });
+  return counts;
+}
+
+// Rounds of 64 environments, whose times are in seconds of one thread.
+struct Training {
+  double collecting = 0.0;
+  double learning = 0.0;
+  double per_learner = 0.0;  // what each further thread adds to the learning
+
+  double collect_seconds(int threads) const { return collecting * std::ceil(64.0 / threads) / 64; }
+  double learn_seconds(int threads) const { return learning / threads + per_learner * (threads - 1); }
+};
+
+// The tuner's speed over that of the best fixed numbers up to `most`, where it sees each phase's time with noise.
+double share_of_best(ThreadTuner& tuner, const Training& training, ThreadCounts most, int rounds, unsigned seed) {
+  double best_learning = training.learning;
+  for (const int threads : ladder(most.learning)) {
+    best_learning = std::min(best_learning, training.learn_seconds(threads));
+  }
+  std::mt19937 generator(seed);
+  std::uniform_real_distribution<double> noise(0.95, 1.05);
+  double elapsed = 0.0;
+  bool keeps_limit = true;
+  for (int round = 0; round < rounds; ++round) {
+    const ThreadCounts threads = tuner.threads();
+    keeps_limit = keeps_limit && threads.collecting <= most.collecting && threads.learning <= most.learning;
+    const double collecting = training.collect_seconds(threads.collecting);
+    const double learning = training.learn_seconds(threads.learning);
+    const double seen_learning = learning * noise(generator);
+    tuner.add_round(collecting * noise(generator) + seen_learning, 512, seen_learning);
+    elapsed += collecting + learning;
+  }
+  CHECK(keeps_limit);
+  return rounds * (training.collect_seconds(most.collecting) + best_learning) / elapsed;
+}
+
+double worst_share_of_best(const Training& training, int cores, int rounds, int skipped_rounds = 0) {
+  double worst = 1.0;
+  for (unsigned seed = 0; seed < 20; ++seed) {
+    ThreadTuner tuner(rollout_counts(cores), ladder(cores));
+    if (skipped_rounds > 0) share_of_best(tuner, training, {cores, cores}, skipped_rounds, seed + 20);
+    worst = std::min(worst, share_of_best(tuner, training, {cores, cores}, rounds, seed));
+  }
+  return worst;
+}
+
 }  // namespace
 
 TEST_CASE("the tuner comes near the best fixed threads within ten seconds") {
@@ -88,4 +146,46 @@ TEST_CASE("the tuner follows a training whose learning starts late") {
   ThreadTuner tuner(powers_of_two(8), powers_of_two(8));
   share_of_best(tuner, round_time(1e-4, 0.0, 1e-4), 8, 5.0);
   CHECK(share_of_best(tuner, round_time(1e-4, 0.02, 1e-4), 8, 100.0) > 0.9);
+}
+
+TEST_CASE("trials cost little in fifty long rounds") {
+  for (const int cores : {2, 16, 64}) {
+    for (const Training& training :
+         {Training{2.0, 0.05}, Training{0.05, 2.0}, Training{2.0, 2.0}, Training{20.0, 0.5}, Training{1.0, 30.0}}) {
+      CAPTURE(cores, training.collecting, training.learning, training.per_learner);
+      CHECK(worst_share_of_best(training, cores, 50) > 0.93);
+    }
+  }
+}
+
+TEST_CASE("the tuner descends a long list of learner threads whose largest count is far from the best") {
+  for (const int cores : {2, 16, 64}) {
+    for (const int best : {2, 4, 8, 22}) {
+      for (const double collecting : {0.2, 2.0, 20.0}) {
+        CAPTURE(cores, best, collecting);
+        const Training training{collecting, 2.0, 2.0 / (best * best)};
+        // The first rounds have all threads. They take up to 20 times as long as the best ones, so only a long
+        // run makes up for them. But ten rounds are enough to leave them behind.
+        CHECK(worst_share_of_best(training, cores, 1000) > 0.93);
+        CHECK(worst_share_of_best(training, cores, 100, 10) > 0.9);
+      }
+    }
+  }
+}
+
+TEST_CASE("only rollout threads whose steps block may be more than the cores") {
+  const Training training{4.0, 0.05};
+  ThreadTuner tuner(rollout_counts(64), ladder(16), 2);
+  CHECK(share_of_best(tuner, training, {2, 2}, 50, 1) > 0.93);
+  // Hardware threads are no further cores.
+  tuner.add_contention({.seconds = 1, .running_seconds = 2}, 4);
+  CHECK(share_of_best(tuner, training, {2, 2}, 50, 1) > 0.93);
+  tuner.set_steps_block(true);
+  share_of_best(tuner, training, {64, 2}, 2, 1);
+  CHECK(share_of_best(tuner, training, {64, 2}, 50, 1) > 0.93);
+  // Other programs take a core from the learner, and none from threads that sleep.
+  tuner.add_contention({.seconds = 1, .running_seconds = 1, .lost_seconds = 1, .others_seconds = 1}, 2);
+  CHECK(share_of_best(tuner, training, {64, 1}, 50, 1) > 0.93);
+  tuner.set_steps_block(false);
+  CHECK(tuner.threads() == ThreadCounts{1, 1});
 }

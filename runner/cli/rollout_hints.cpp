@@ -1,0 +1,74 @@
+#include "runner/cli/rollout_hints.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <numeric>
+#include <string>
+
+#include "runner/cli/auto_workers.hpp"
+#include "runner/io/machine.hpp"
+#include "runner/trainers/adaptive_rounds.hpp"
+
+namespace prl {
+namespace {
+
+constexpr double kLargeShare = 0.5;
+// Each worker may start an interpreter, which takes memory.
+constexpr int kMostAdvisedWorkers = 32;
+
+// The most environments up to `most` that can share the steps of a round evenly. These may be the run's own.
+int most_environments(const RunConfiguration& c, int most) {
+  for (int count = most; count > c.environments; --count) {
+    if (c.steps_per_round % count == 0) return count;
+  }
+  return c.environments;
+}
+
+std::string options_with_workers(const RunConfiguration& c, int workers, int learner_threads) {
+  if (learner_threads == 1) return fmt::format("--workers {}", workers);
+  return fmt::format("--workers {} --learner-threads {} --shards {}", workers, learner_threads, c.shards);
+}
+
+}  // namespace
+
+bool steps_blocked(const RunConfiguration& c, const TrainingResult& result, const Contention& watched) {
+  const std::vector<double>& workers = result.worker_collect_seconds;
+  const double rollout_seconds = std::accumulate(workers.begin(), workers.end(), 0.0);
+  if (c.step_cost.kind == StepCost::Kind::kWait && c.pays_step_cost(c.warmup_rounds + result.counted_rounds() - 1)) {
+    const double paid_seconds = c.step_cost.seconds_per_step * static_cast<double>(result.environment_steps);
+    if (paid_seconds > kLargeShare * rollout_seconds) return true;
+  }
+  // Threads also sleep while a GPU computes.
+  if (watched.seconds == 0.0 || c.network.device != Device::kCpu || c.collect == CollectMode::kGpu) return false;
+  const double awake_threads = (watched.running_seconds + watched.waiting_seconds) / watched.seconds;
+  const double awake_seconds = awake_threads * (result.sum().total() + result.evaluate_seconds);
+  // Learning keeps at least one thread awake, so the rollouts have had at most the rest.
+  return awake_seconds - result.sum().learn < (1 - kLargeShare) * rollout_seconds;
+}
+
+void print_rollout_hint(const RunConfiguration& c, const TrainingResult& result, const Contention& watched) {
+  if (result.thread_changes.empty() || !why_one_rollout_thread(c).empty()) return;
+  const double share = result.sum().collect / result.sum().total();
+  if (share < kLargeShare) return;
+  const ThreadCounts usual = std::ranges::max(result.thread_changes, {}, &ThreadChange::rounds).threads;
+  const bool blocked = steps_blocked(c, result, watched);
+
+  if (blocked && c.environments > c.workers && !may_add_rollout_threads(c)) {
+    const int workers = std::min(c.environments, std::max(kMostAdvisedWorkers, 2 * c.workers));
+    fmt::print(
+        "  workers     collecting took {:.0f} % of the time and mostly slept, but this run cannot add threads;\n"
+        "              give {} in place of --workers auto, for the same parameters\n",
+        100 * share, options_with_workers(c, workers, usual.learning));
+    return;
+  }
+  const int cores = describe_machine().cores_of_process / c.module.threads;
+  const int environments = most_environments(c, blocked ? std::max(cores, 2) : cores);
+  if (usual.collecting < c.environments || environments == c.environments) return;
+  fmt::print(
+      "  envs        collecting took {:.0f} % of the time, and --envs {} would let more threads share it;\n"
+      "              that may be faster, but gives other parameters\n",
+      100 * share, environments);
+}
+
+}  // namespace prl
