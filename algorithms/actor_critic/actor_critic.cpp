@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "algorithms/networks/divided_loss.hpp"
 #include "algorithms/networks/policy_deviations.hpp"
 #include "algorithms/networks/sequences.hpp"
 #include "algorithms/returns/explained_variance.hpp"
@@ -60,6 +61,7 @@ struct ActorCriticLearner::Shard {
         d_heads(heads.size()),
         d_values(values.size()),
         deviations(layout, rows),
+        loss(layout.spec, rows),
         sequences(layout.spec, count, plan.steps) {
     if (count == 0) return;
     network = make_network(setting.backpropagation, layout, rows);
@@ -80,6 +82,7 @@ struct ActorCriticLearner::Shard {
   AlignedBuffer<float> d_heads;
   AlignedBuffer<float> d_values;
   PolicyDeviations deviations;
+  DividedLoss<ActorCriticTerms> loss;
   Sequences sequences;
   std::unique_ptr<DifferentiableNetwork> network;
   std::unique_ptr<BehaviourColumns> behaviour;  // null where targets do not need it
@@ -213,7 +216,7 @@ void ActorCriticLearner::compute_gradient(int /*update*/, int shard_index) {
                              shard.returns.data()};
   shard.share = shard.rows / all_rows;
   shard.terms = actor_critic_loss(layout_.spec, setting_.loss, rows, log_stds, shard.d_heads.data(),
-                                  shard.d_values.data(), shard.deviations.cleared_derivatives());
+                                  shard.d_values.data(), shard.deviations.cleared_derivatives(), shard.loss);
   shard.deviations.backward(gradient);
   shard.network->backward(parameters, shard.d_heads.data(), shard.d_values.data(), gradient);
 }

@@ -13,6 +13,9 @@
 
 namespace prl {
 
+template <typename Terms>
+class DividedLoss;
+
 struct ActorCriticLossSetting {
   float value_coefficient = 0.5F;
   float entropy_coefficient = 0.0F;
@@ -27,6 +30,7 @@ struct ActorCriticRows {
   const float* actions = nullptr;     // [rows][action_size]
   const float* advantages = nullptr;  // [rows]
   const float* returns = nullptr;     // [rows]
+  float* log_std_terms = nullptr;     // [rows][head_size], or null (PolicyRows::backward())
 };
 
 // This shard's part of the loss terms; parts add up.
@@ -57,5 +61,9 @@ struct ActorCriticTerms {
 ActorCriticTerms actor_critic_loss(const NetworkSpec& spec, const ActorCriticLossSetting& setting,
                                    const ActorCriticRows& batch, const float* log_std, float* d_heads, float* d_values,
                                    float* d_log_std);
+// The same, divided among lent threads.
+ActorCriticTerms actor_critic_loss(const NetworkSpec& spec, const ActorCriticLossSetting& setting,
+                                   const ActorCriticRows& batch, const float* log_std, float* d_heads, float* d_values,
+                                   float* d_log_std, DividedLoss<ActorCriticTerms>& divided);
 
 }  // namespace prl

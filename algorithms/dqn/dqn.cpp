@@ -68,12 +68,18 @@ struct DqnLearner::Shard {
         derivatives(layout.spec, rows),
         targets(static_cast<std::size_t>(rows)),
         errors(static_cast<std::size_t>(rows)),
-        kernel(layout, rows, Batching::kWholeBatch),
         network(make_network(setting.backpropagation, layout, rows)) {
     for (std::size_t i = 0; i < cuts.size(); ++i) assemblers.emplace_back(layout.spec, setting.n_step, setting.gamma);
     if (setting.replay == ReplayKind::kPrioritised) {
       priorities.emplace(replay.capacity(), setting.priority_exponent);
     }
+    if (!has_own_kernels(setting.backpropagation, layout.spec)) kernel.emplace(layout, rows, Batching::kWholeBatch);
+  }
+
+  // A forward pass that no backward pass follows. prl's own network has the kernel's bits, and lent threads divide it.
+  void infer(const float* parameters, const float* observations, int count, OutputRows& outputs) {
+    if (kernel) return kernel->forward(parameters, observations, count, outputs.heads.data(), outputs.values.data());
+    network->forward(parameters, observations, count, outputs.heads.data(), outputs.values.data());
   }
 
   int index;  // of all shards, not only the local ones
@@ -93,7 +99,7 @@ struct DqnLearner::Shard {
   OutputRows derivatives;
   AlignedBuffer<float> targets;
   AlignedBuffer<float> errors;
-  PolicyKernel kernel;
+  std::optional<PolicyKernel> kernel;
   std::unique_ptr<DifferentiableNetwork> network;
   double loss = 0.0;     // of this round's updates
   double batches = 0.0;  // that the loss is of; a shard has a share of each
@@ -201,8 +207,7 @@ void DqnLearner::set_first_priorities(Shard& shard, int added) {
     for (int j = 0; j < rows; ++j) shard.slots[static_cast<std::size_t>(j)] = shard.replay.slot_of_age(left - 1 - j);
     shard.replay.gather(std::span(shard.slots).first(static_cast<std::size_t>(rows)), shard.batch);
     compute_targets(shard, rows);
-    shard.kernel.forward(storage_.parameters.data(), shard.batch.observations.data(), rows, shard.current.heads.data(),
-                         shard.current.values.data());
+    shard.infer(storage_.parameters.data(), shard.batch.observations.data(), rows, shard.current);
     for (std::size_t j = 0; j < static_cast<std::size_t>(rows); ++j) {
       const int actions = layout_.spec.head_size;
       const float value =
@@ -242,11 +247,8 @@ void DqnLearner::draw_batch(Shard& shard) const {
 
 void DqnLearner::compute_targets(Shard& shard, int rows) const {
   const float* next = shard.batch.next_observations.data();
-  shard.kernel.forward(target_.data(), next, rows, shard.next_target.heads.data(), shard.next_target.values.data());
-  if (setting_.loss.double_q) {
-    shard.kernel.forward(storage_.parameters.data(), next, rows, shard.next_online.heads.data(),
-                         shard.next_online.values.data());
-  }
+  shard.infer(target_.data(), next, rows, shard.next_target);
+  if (setting_.loss.double_q) shard.infer(storage_.parameters.data(), next, rows, shard.next_online);
   td_targets(layout_.spec, setting_.loss, rows, shard.batch.rewards.data(), shard.batch.discounts.data(),
              shard.next_target.outputs(), shard.next_online.outputs(), shard.targets.data());
 }

@@ -13,7 +13,7 @@ std::unique_ptr<DifferentiableNetwork> make_network(Backpropagation kind, const 
   std::unique_ptr<DifferentiableNetwork> network;
   if (layout.spec.module != nullptr) {
     network = std::make_unique<ModuleNetwork>(layout.spec);
-  } else if (kind == Backpropagation::kAutograd || layout.spec.device != Device::kCpu) {
+  } else if (!has_own_kernels(kind, layout.spec)) {
     network = torch_library().make_autograd_network(layout);
   } else if (layout.spec.image) {
     network = std::make_unique<ImageNetwork>(layout, max_rows);

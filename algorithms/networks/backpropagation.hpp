@@ -16,6 +16,11 @@ inline SettingField backpropagation_field(Backpropagation& value) {
   return choice_field("backpropagation", value, {"flat", "autograd"}, "own kernels, or LibTorch's autograd");
 }
 
+// Whether make_network() takes prl's own kernels, and not LibTorch or a user's module.
+inline bool has_own_kernels(Backpropagation kind, const NetworkSpec& spec) {
+  return spec.module == nullptr && kind == Backpropagation::kFlat && spec.device == Device::kCpu;
+}
+
 // The network that computes gradients in this way, for up to `max_rows` rows. A GPU always takes autograd.
 std::unique_ptr<DifferentiableNetwork> make_network(Backpropagation kind, const NetworkLayout& layout, int max_rows);
 

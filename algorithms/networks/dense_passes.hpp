@@ -5,17 +5,20 @@
 
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/policies/network_layout.hpp"
+#include "core/process/parallel_pieces.hpp"
 
 namespace prl {
 
-// Writes dW and db to their places in `gradient`. With `adds` it adds them to the sums of earlier rows.
+// Writes dW and db to their places in `gradient`. With `adds` it adds them to the sums of earlier rows. A piece writes only
+// its share of them, each element summed over all rows.
 void dense_gradient(const DenseLayer& layer, const float* inputs, const float* d_outputs, int rows,
-                    std::span<float> gradient, bool adds = false);
-void bias_gradient(const DenseLayer& layer, const float* d_outputs, int rows, std::span<float> gradient, bool adds);
+                    std::span<float> gradient, bool adds = false, Piece piece = {});
+void bias_gradient(const DenseLayer& layer, const float* d_outputs, int rows, std::span<float> gradient, bool adds,
+                   Piece piece = {});
 
-// dense_gradient() for a layer with few outputs. `scratch` has the size of W and keeps the sums of dW between calls.
+// dense_gradient() for a layer with few outputs. `scratch` has the size of W, and all pieces share it.
 void head_gradient(const DenseLayer& head, const float* inputs, const float* d_outputs, int rows, float* scratch,
-                   std::span<float> gradient, bool adds = false);
+                   std::span<float> gradient, bool adds = false, Piece piece = {});
 
 // delta <- delta * act'(h), with the derivative written in terms of the activation h itself.
 void pass_back_activation(Activation activation, const float* h, std::size_t count, float* delta);
@@ -30,12 +33,16 @@ struct Activated {
 void pass_back_product(int rows, int outputs, int inputs, const float* d_outputs, const float* transposed_weights,
                        Activated x, float* d_inputs);
 
-// The derivative of a loss on its way down a stack of hidden layers, [rows][width].
+// dx = dy W^T * act'(x), from the layer's own W. `scratch` has room for two matrices of [rows][the wider side of W].
+void pass_back_layer(const DenseLayer& layer, const float* parameters, int rows, const float* d_outputs, Activated x,
+                     float* d_inputs, float* scratch);
+
+// The derivative of a loss on its way down a stack of hidden layers, [rows][width]. Programs of earlier releases use it.
 class Delta {
  public:
   Delta() = default;
   Delta(int max_rows, int width)
-      : values_(area(max_rows, width)), below_(values_.size()), transposed_(values_.size()) {}
+      : values_(area(max_rows, width)), below_(values_.size()), scratch_(2 * values_.size()) {}
 
   float* data() { return values_.data(); }
   // Replaces dy by dx.
@@ -46,7 +53,7 @@ class Delta {
  private:
   AlignedBuffer<float> values_;
   AlignedBuffer<float> below_;
-  AlignedBuffer<float> transposed_;
+  AlignedBuffer<float> scratch_;
 };
 
 }  // namespace prl

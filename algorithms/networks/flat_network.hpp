@@ -8,14 +8,15 @@
 // PolicyKernel, so the importance ratio of the first minibatch is exactly 1.
 //
 // A large batch passes all layers in blocks that stay in the cache. Sums go on from block to block, so the bits are the same.
+// Lent threads divide each pass as hidden_layers.hpp says, unless the network is recurrent.
 #pragma once
 
 #include <array>
 #include <optional>
 #include <vector>
 
-#include "algorithms/networks/dense_passes.hpp"
 #include "algorithms/networks/differentiable_network.hpp"
+#include "algorithms/networks/hidden_layers.hpp"
 #include "algorithms/networks/lstm_passes.hpp"
 #include "core/numerics/aligned_buffer.hpp"
 
@@ -34,24 +35,23 @@ class FlatNetwork final : public DifferentiableNetwork {
                     float* values) override;
   void backward_part(int part, const float* parameters, const float* d_heads, const float* d_values,
                      std::span<float> gradient) override;
-  int block_rows() const override { return layout_.spec.recurrent ? 0 : block_rows_; }
+  int block_rows() const override { return layout_.spec.recurrent ? 0 : rows_at_once(); }
   void continue_gradient(int part) override { stacks_[area(part, 1)].continues = true; }
   // Of a network with images, after a part's backward pass: the derivative by its inputs, [rows][features].
-  float* input_derivative(int part) { return stacks_[area(part, 1)].delta.data(); }
+  float* input_derivative(int part) { return stacks_[area(part, 1)].layers.delta(0, {}); }
 
  private:
   // What the passes of one stack and its heads keep and need: stacks share nothing that is written.
   struct alignas(kCacheLineBytes) Stack {
+    HiddenLayers layers;
+    double cost = 0.0;  // the multiply-adds of one row's forward pass, with the heads and their layers
     int rows = 0;
     bool continues = false;  // in the next backward pass
-    const float* observations = nullptr;
-    std::vector<AlignedBuffer<float>> activations;  // one a layer, [rows][outputs]
-    std::optional<LstmPasses> core;
+    std::optional<LstmPasses> core = {};
     const Sequences* sequences = nullptr;
-    Delta delta;
-    AlignedBuffer<float> joined_outputs;  // [rows][head_size + 1]
-    AlignedBuffer<float> joined_weights;  // [head_size + 1][width], from the forward pass
-    AlignedBuffer<float> head_scratch;    // [head_size + 1][width]
+    AlignedBuffer<float> joined_outputs = {};  // [rows][head_size + 1]
+    AlignedBuffer<float> joined_weights = {};  // [head_size + 1][width], from the forward pass
+    AlignedBuffer<float> head_scratch = {};    // [head_size + 1][width]
   };
 
   // A head with the derivatives of its outputs, [rows][outputs].
@@ -61,41 +61,27 @@ class FlatNetwork final : public DifferentiableNetwork {
     const float* d_outputs = nullptr;
   };
 
-  // The same for the hidden layers of one head.
-  struct Branch {
-    std::vector<AlignedBuffer<float>> activations;
-    Delta delta;
-  };
-
-  struct Block {
-    int first = 0;
-    int rows = 0;
-    bool adds = false;  // to the gradient of earlier rows
-  };
-
-  void forward_block(std::size_t index, const float* parameters, Block block, float* heads, float* values);
+  // The rows of a block, which grows with the threads that share it.
+  int rows_at_once() const;
+  int pieces_of(const Stack& stack, int rows) const;
+  // The heads that a stack feeds, of which 0 is the policy's and 1 the value's.
+  IndexSpan heads_of(int part) const { return layout_.spec.shared_trunk ? IndexSpan{0, 2} : IndexSpan{part, 1}; }
+  const DenseLayer& head_at(int head) const { return head == 0 ? layout_.policy_head : layout_.value_head; }
+  void forward_rows(int part, const float* parameters, IndexSpan rows, std::array<float*, 2> results);
   // delta = sum over the given heads of d_output W^T.
-  static void pass_back_heads(Stack& stack, std::span<const HeadOutputs> heads, Block block, Activated features);
-  // The same through the heads' hidden layers, whose gradients it writes.
-  void pass_back_branches(Stack& stack, std::span<const HeadOutputs> heads, const float* parameters, Block block,
-                          std::span<float> gradient);
-  // `inputs` are of the block. Returns the block's last activations.
-  const float* forward_layers(const std::vector<DenseLayer>& layers, std::vector<AlignedBuffer<float>>& activations,
-                              const float* parameters, const float* inputs, Block block) const;
-  // The block's outputs of the last of the first `count` layers; none if `count` is 0.
-  Activated activated(const std::vector<DenseLayer>& layers, const std::vector<AlignedBuffer<float>>& activations,
-                      std::size_t count, Block block) const;
-  // Takes d loss / d (last pre-activations) in `delta` and writes the gradients of the layers. `inputs` are of all rows.
-  void backward_layers(const std::vector<DenseLayer>& layers, const std::vector<AlignedBuffer<float>>& activations,
-                       const float* parameters, const float* inputs, bool to_inputs, Block block, Delta& delta,
-                       std::span<float> gradient) const;
-  static const float* features_of(const Stack& stack);
+  static void pass_back_heads(Stack& stack, std::span<const HeadOutputs> heads, BlockRows rows, Activated features);
+  // The same through the heads' hidden layers.
+  void pass_back_branches(Stack& stack, std::span<const HeadOutputs> heads, const float* parameters, BlockRows rows);
+  // Only an LSTM, whose rows are never divided, writes to `gradient`.
+  void pass_back_rows(Stack& stack, std::span<const HeadOutputs> heads, const float* parameters, BlockRows rows,
+                      std::span<float> gradient);
   const float* features_of_head(std::size_t head) const;
 
   NetworkLayout layout_;
-  int block_rows_;
+  int block_rows_;       // for one thread
+  int most_block_rows_;  // that the buffers hold
   std::vector<Stack> stacks_;
-  std::array<Branch, 2> branches_;
+  std::vector<HiddenLayers> branches_;  // each head's own hidden layers, of which there may be none
   bool branching_ = false;
 };
 

@@ -4,7 +4,7 @@
 //
 // Source: Chellapilla, Puri, Simard, "High performance convolutional neural networks for document processing" (2006).
 // The backward pass unrolls the patches again instead of storing them. Policy and value share the encoders, so the
-// network is one part.
+// network is one part. Lent threads divide dx by images, and then dW by the elements of a patch.
 #pragma once
 
 #include <vector>
@@ -16,7 +16,7 @@ namespace prl {
 
 class ImageNetwork final : public DifferentiableNetwork {
  public:
-  // Allocates buffers for up to `max_rows` rows; nothing is allocated later.
+  // Allocates buffers for up to `max_rows` rows. Later it allocates only when it gets more threads than before.
   ImageNetwork(const NetworkLayout& layout, int max_rows);
 
   int parts() const override { return 1; }
@@ -28,26 +28,30 @@ class ImageNetwork final : public DifferentiableNetwork {
                      std::span<float> gradient) override;
 
  private:
-  // The derivatives of this many images stay in the cache, and their patches fill the product's tiles.
+  // The derivatives of this many images stay in one core's cache, and their patches fill the product's tiles.
   static constexpr int kImagesAtOnce = 6;
 
   struct Filters {
     AlignedBuffer<float> transposed;  // [outputs][depth]
     AlignedBuffer<float> gradient;    // [depth][outputs]
+    AlignedBuffer<float> delta = {};  // the derivative by the layer's sums, for one block of images
   };
 
-  // Backpropagates through layer l: delta_ goes from the derivative by its activations to the derivative by its input.
-  void pass_back(std::size_t l, int first_image, int images, std::span<float> gradient);
-  // An image's first layer needs only the gradient of its filters, for which it reads the pixels in place.
-  void add_first_gradient(std::size_t l, int first_image, int images, std::span<float> gradient);
+  // Writes every layer's delta for these images.
+  void pass_back_images(BlockRows images, int piece);
+  // Adds dx of layer l to the delta of the layer below.
+  void pass_back(std::size_t l, BlockRows images, int piece);
+  // Adds the block's terms to the piece's share of layer l's gradient.
+  void add_gradient(std::size_t l, IndexSpan block, std::span<float> gradient, Piece piece);
+  void reserve_block(int images);
+  float* delta_of(std::size_t l, int image_in_block);
 
   ImageEncoder encoder_;
   FlatNetwork rest_;
   int feature_count_;
   int rows_ = 0;
+  int block_capacity_ = 0;  // the images that the deltas have room for
   std::vector<Filters> filters_;
-  AlignedBuffer<float> delta_;
-  AlignedBuffer<float> below_;
 };
 
 }  // namespace prl

@@ -13,9 +13,9 @@ std::span<const float> PolicyRows::log_probs(const float* heads, const float* ac
 }
 
 std::span<const float> PolicyRows::backward(const float* d_log_probs, float d_entropy, float* d_heads,
-                                            float* d_log_std) {
+                                            float* d_log_std, float* log_std_terms) {
   if (spec_.action_kind == ActionKind::kContinuous) {
-    gaussian_backward(d_log_probs, d_entropy, d_heads, d_log_std);
+    gaussian_backward(d_log_probs, d_entropy, d_heads, d_log_std, log_std_terms);
   } else if (spec_.action_kind == ActionKind::kMultiDiscrete) {
     multi_categorical_backward(d_log_probs, d_entropy, d_heads);
   } else {
@@ -24,7 +24,8 @@ std::span<const float> PolicyRows::backward(const float* d_log_probs, float d_en
   return std::span(entropies_).first(static_cast<std::size_t>(rows_));
 }
 
-void PolicyRows::gaussian_backward(const float* d_log_probs, float d_entropy, float* d_heads, float* d_log_std) {
+void PolicyRows::gaussian_backward(const float* d_log_probs, float d_entropy, float* d_heads, float* d_log_std,
+                                   float* log_std_terms) {
   const int size = spec_.head_size;
   if (spec_.sde) {
     for (int r = 0; r < rows_; ++r) {
@@ -45,7 +46,11 @@ void PolicyRows::gaussian_backward(const float* d_log_probs, float d_entropy, fl
       d_heads[r * size + d] = derivative.by_mean;
       d_log_stds[static_cast<std::size_t>(r)] = derivative.by_log_std;
     }
-    for (int r = 0; r < rows_; ++r) d_log_std[d] += d_log_stds[static_cast<std::size_t>(r)];
+    if (log_std_terms == nullptr) {
+      for (int r = 0; r < rows_; ++r) d_log_std[d] += d_log_stds[static_cast<std::size_t>(r)];
+    } else {
+      for (int r = 0; r < rows_; ++r) log_std_terms[r * size + d] = d_log_stds[static_cast<std::size_t>(r)];
+    }
     entropy += log_std_[d] + kHalfLogTwoPiE;
   }
   entropies_.fill(entropy);

@@ -26,11 +26,14 @@ class PolicyRows {
 
   // Of the same rows, for a loss with derivatives `d_log_probs` [rows] by log pi and `d_entropy` by the entropy of each:
   // writes those by the heads to `d_heads` [rows][head_size] and adds those by the log standard deviations to
-  // `d_log_std`. Returns the rows' entropies.
-  std::span<const float> backward(const float* d_log_probs, float d_entropy, float* d_heads, float* d_log_std);
+  // `d_log_std`. Returns the rows' entropies. Given `log_std_terms` [rows][head_size], a policy without gSDE writes each
+  // row's derivatives there instead of adding them up.
+  std::span<const float> backward(const float* d_log_probs, float d_entropy, float* d_heads, float* d_log_std,
+                                  float* log_std_terms = nullptr);
 
  private:
-  void gaussian_backward(const float* d_log_probs, float d_entropy, float* d_heads, float* d_log_std);
+  void gaussian_backward(const float* d_log_probs, float d_entropy, float* d_heads, float* d_log_std,
+                         float* log_std_terms);
   void categorical_backward(const float* d_log_probs, float d_entropy, float* d_heads);
   void multi_categorical_backward(const float* d_log_probs, float d_entropy, float* d_heads);
 

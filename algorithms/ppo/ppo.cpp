@@ -5,12 +5,13 @@
 #include <cstring>
 #include <functional>
 
+#include "algorithms/networks/divided_loss.hpp"
 #include "algorithms/networks/policy_deviations.hpp"
 #include "algorithms/networks/sequences.hpp"
 #include "algorithms/optimisers/gradient_step.hpp"
 #include "algorithms/ppo/lag_correction.hpp"
 #include "algorithms/returns/explained_variance.hpp"
-#include "core/process/parallel_for.hpp"
+#include "core/process/parallel_pieces.hpp"
 
 namespace prl {
 namespace {
@@ -44,13 +45,15 @@ void gather(const float* from, int width, std::span<const int> rows, float* to) 
 // A minibatch as one part of the network needs it. Parts are computed at the same time, so they share nothing that is
 // written.
 struct alignas(kCacheLineBytes) PpoLearner::Part {
-  Part(const NetworkSpec& spec, int units, int unit) : batch(spec, units * unit), sequences(spec, units, unit) {
+  Part(const NetworkSpec& spec, int units, int unit)
+      : batch(spec, units * unit), sequences(spec, units, unit), loss(spec, units * unit) {
     if (spec.recurrent) rows.reserve(area(units, unit));
   }
 
   SampleColumns batch;
   Sequences sequences;
   std::vector<int> rows;  // of those
+  DividedLoss<PpoLossTerms> loss;
   PpoLossTerms terms;
   double minibatches = 0.0;  // that the terms are of; a shard has a share of each
 };
@@ -195,16 +198,23 @@ void PpoLearner::take_statistics(Shard& shard, int update) const {
 void PpoLearner::gather_rows(const Shard& shard, std::span<const int> rows, int part, Part& to) const {
   const SampleColumns& from = shard.samples;
   SampleColumns& batch = to.batch;
-  gather(from.observations.data(), layout_.spec.sample_size(), rows, batch.observations.data());
-  if (has_policy(part)) {
-    gather(from.actions.data(), layout_.spec.action_size(), rows, batch.actions.data());
-    gather(from.log_probs.data(), 1, rows, batch.log_probs.data());
-    gather(from.advantages.data(), 1, rows, batch.advantages.data());
-  }
-  if (has_value(part)) {
-    if (setting_.loss.clip_value) gather(from.values.data(), 1, rows, batch.values.data());
-    gather(from.returns.data(), 1, rows, batch.returns.data());
-  }
+  const NetworkSpec& spec = layout_.spec;
+  parallel_spans(static_cast<int>(rows.size()), gather_cost(area(spec.sample_size(), 1)), [&](IndexSpan own) {
+    const std::span<const int> own_rows = rows.subspan(area(own.first, 1), area(own.count, 1));
+    const auto gather_column = [&](AlignedBuffer<float> SampleColumns::*column, int width) {
+      gather((from.*column).data(), width, own_rows, (batch.*column).data() + area(own.first, width));
+    };
+    gather_column(&SampleColumns::observations, spec.sample_size());
+    if (has_policy(part)) {
+      gather_column(&SampleColumns::actions, spec.action_size());
+      gather_column(&SampleColumns::log_probs, 1);
+      gather_column(&SampleColumns::advantages, 1);
+    }
+    if (has_value(part)) {
+      if (setting_.loss.clip_value) gather_column(&SampleColumns::values, 1);
+      gather_column(&SampleColumns::returns, 1);
+    }
+  });
 }
 
 void PpoLearner::normalise(Part& part, int update, int rows) const {
@@ -254,25 +264,41 @@ void PpoLearner::compute_gradient_part(int update, int local_shard, int part_ind
   float* const d_log_stds = has_policy(part_index) ? shard.deviations.cleared_derivatives() : nullptr;
   // The gradient of gSDE's deviations needs the features of all rows at once.
   const int block_rows = network.block_rows() > 0 && !spec.sde ? network.block_rows() : std::max(1, row_count);
+  const PpoLossSetting loss = loss_setting();
   PpoLossTerms terms;
   // An empty minibatch takes one pass too, which writes a gradient of zeros.
   for (int first = 0; first == 0 || first < row_count; first += block_rows) {
-    const PpoRows block{std::min(block_rows, row_count - first),
-                        joined_rows,
-                        shard.heads.data(),
-                        shard.values.data(),
-                        part.batch.actions.data() + area(first, spec.action_size()),
-                        part.batch.log_probs.data() + first,
-                        part.batch.values.data() + first,
-                        part.batch.advantages.data() + first,
-                        part.batch.returns.data() + first};
+    const int count = std::min(block_rows, row_count - first);
+    const auto loss_rows = [&](IndexSpan own, float* log_std_terms) {
+      const int row = first + own.first;
+      return PpoRows{own.count,
+                     joined_rows,
+                     shard.heads.data() + area(own.first, spec.head_size),
+                     shard.values.data() + own.first,
+                     part.batch.actions.data() + area(row, spec.action_size()),
+                     part.batch.log_probs.data() + row,
+                     part.batch.values.data() + row,
+                     part.batch.advantages.data() + row,
+                     part.batch.returns.data() + row,
+                     log_std_terms};
+    };
     const float* observations = part.batch.observations.data() + area(first, spec.sample_size());
-    network.forward_part(part_index, parameters, observations, block.rows, shard.heads.data(), shard.values.data());
-    if (has_policy(part_index)) {
-      const float* log_stds = shard.deviations.forward(parameters, network.features(), block.rows);
-      terms += ppo_policy_loss(spec, loss_setting(), block, log_stds, shard.d_heads.data(), d_log_stds);
-    }
-    if (has_value(part_index)) terms += ppo_value_loss(loss_setting(), block, shard.d_values.data());
+    network.forward_part(part_index, parameters, observations, count, shard.heads.data(), shard.values.data());
+    const float* const log_stds =
+        has_policy(part_index) ? shard.deviations.forward(parameters, network.features(), count) : nullptr;
+    const auto add_losses = [&](IndexSpan own, float* log_std_terms) {
+      const PpoRows rows_of_loss = loss_rows(own, log_std_terms);
+      PpoLossTerms sum;
+      if (has_policy(part_index)) {
+        const std::size_t deviations = area(own.first, spec.log_std_stride());
+        float* const d_heads = shard.d_heads.data() + area(own.first, spec.head_size);
+        sum += ppo_policy_loss(spec, loss, rows_of_loss, log_stds + deviations, d_heads, d_log_stds + deviations);
+      }
+      if (has_value(part_index)) sum += ppo_value_loss(loss, rows_of_loss, shard.d_values.data() + own.first);
+      return sum;
+    };
+    // The value's loss alone is too cheap to divide.
+    terms += has_policy(part_index) ? part.loss.sum(count, d_log_stds, add_losses) : add_losses({0, count}, nullptr);
     if (first > 0) network.continue_gradient(part_index);
     network.backward_part(part_index, parameters, shard.d_heads.data(), shard.d_values.data(), gradient);
   }

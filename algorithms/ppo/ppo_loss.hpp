@@ -28,6 +28,7 @@ struct PpoRows {
   const float* old_values = nullptr;     // [rows]
   const float* advantages = nullptr;     // [rows], normalised
   const float* returns = nullptr;        // [rows]
+  float* log_std_terms = nullptr;        // [rows][head_size], or null (PolicyRows::backward())
 };
 
 // This shard's part of the loss terms; parts of a minibatch add up.

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "algorithms/networks/divided_loss.hpp"
 #include "algorithms/returns/discounted_returns.hpp"
 #include "algorithms/returns/explained_variance.hpp"
 
@@ -29,6 +30,7 @@ struct ReinforceLearner::Shard {
         d_heads(heads.size()),
         d_values(values.size()),
         chunk(layout.parameter_count),
+        loss(layout.spec, kChunkRows),
         network(make_network(setting.backpropagation, layout, kChunkRows)) {}
 
   int first;
@@ -44,6 +46,7 @@ struct ReinforceLearner::Shard {
   AlignedBuffer<float> d_heads;
   AlignedBuffer<float> d_values;
   AlignedBuffer<float> chunk;  // one chunk's gradient
+  DividedLoss<ActorCriticTerms> loss;
   std::unique_ptr<DifferentiableNetwork> network;
   ActorCriticTerms terms;
 };
@@ -146,7 +149,7 @@ void ReinforceLearner::chunk_gradient(Shard& shard, int begin, int rows, std::sp
                               scaled_advantages(shard, begin, rows).data(),
                               shard.returns.data() + begin};
   shard.terms += actor_critic_loss(layout_.spec, setting_.loss, batch, parameters + layout_.log_std_offset,
-                                   shard.d_heads.data(), shard.d_values.data(), d_log_std.data());
+                                   shard.d_heads.data(), shard.d_values.data(), d_log_std.data(), shard.loss);
   shard.network->backward(parameters, shard.d_heads.data(), shard.d_values.data(), gradient);
 }
 

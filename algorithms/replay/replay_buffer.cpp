@@ -60,11 +60,16 @@ int ReplayBuffer::slot_of_age(int age) const {
 }
 
 void ReplayBuffer::gather(std::span<const int> slots, TransitionColumns& batch) const {
+  const double row_cost = gather_cost(record_floats_ + area(2, image_size_));
+  parallel_spans(static_cast<int>(slots.size()), row_cost, [&](IndexSpan rows) { gather_rows(slots, rows, batch); });
+}
+
+void ReplayBuffer::gather_rows(std::span<const int> slots, IndexSpan rows, TransitionColumns& batch) const {
   const auto observation_size = static_cast<std::size_t>(observation_size_);
   const auto action_size = static_cast<std::size_t>(action_size_);
   const auto image_size = static_cast<std::size_t>(image_size_);
   const std::size_t row_size = image_size + observation_size;
-  for (std::size_t row = 0; row < slots.size(); ++row) {
+  for (std::size_t row = area(rows.first, 1); row < area(rows.end(), 1); ++row) {
     const float* record = records_.data() + static_cast<std::size_t>(slots[row]) * record_floats_;
     std::copy_n(record, observation_size, batch.observations.data() + row * row_size + image_size);
     record += observation_size;
@@ -76,7 +81,7 @@ void ReplayBuffer::gather(std::span<const int> slots, TransitionColumns& batch) 
     batch.discounts[row] = record[1];
   }
   if (!frames_) return;
-  for (std::size_t row = 0; row < slots.size(); ++row) {
+  for (std::size_t row = area(rows.first, 1); row < area(rows.end(), 1); ++row) {
     const std::size_t at = row * row_size;
     frames_->gather(slots[row], batch.observations.data() + at, batch.next_observations.data() + at);
   }

@@ -14,6 +14,7 @@
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/numerics/random.hpp"
 #include "core/policies/network_layout.hpp"
+#include "core/process/parallel_pieces.hpp"
 #include "core/run_state.hpp"
 
 namespace prl {
@@ -51,6 +52,8 @@ class ReplayBuffer {
   void gather(std::span<const int> slots, TransitionColumns& batch) const;
 
  private:
+  void gather_rows(std::span<const int> slots, IndexSpan rows, TransitionColumns& batch) const;
+
   int capacity_;
   int observation_size_;  // in a record: all but the first image
   int action_size_;

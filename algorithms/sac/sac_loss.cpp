@@ -36,8 +36,15 @@ void SacLoss::sample(const float* parameters, const float* observations, const f
   const bool sde = layout_.spec.sde;
   heads_ = policy_.forward(parameters, observations, rows_);
   const float* log_stds = sde ? deviations_.forward(parameters, policy_.features(), rows_) : heads_ + size;
-  std::size_t n = 0;
-  for (int r = 0; r < rows_; ++r) {
+  constexpr double kCostOfAction = 1000.0;
+  parallel_spans(rows_, kCostOfAction * size, [&](IndexSpan rows) { sample_rows(log_stds, noise, rows); });
+}
+
+void SacLoss::sample_rows(const float* log_stds, const float* noise, IndexSpan rows) {
+  const int size = layout_.spec.head_size;
+  const bool sde = layout_.spec.sde;
+  std::size_t n = area(rows.first, size);
+  for (int r = rows.first; r < rows.end(); ++r) {
     float log_prob = 0.0F;
     for (std::size_t at = area(r, layout_.policy_head.outputs); n < area(r + 1, size); ++at, ++n) {
       const float log_std = sde ? log_stds[at] : clipped_log_std(log_stds[at]);
@@ -52,11 +59,14 @@ void SacLoss::sample(const float* parameters, const float* observations, const f
 
 std::array<const float*, 2> SacLoss::judge(const float* parameters, const float* observations, const float* actions) {
   const NetworkSpec& spec = layout_.spec;
-  float* row = inputs_.data();
-  for (int r = 0; r < rows_; ++r) {
-    row = std::copy_n(observations + area(r, spec.observation_size), spec.observation_size, row);
-    row = std::copy_n(actions + area(r, spec.head_size), spec.head_size, row);
-  }
+  const int width = spec.observation_size + spec.head_size;
+  parallel_spans(rows_, gather_cost(area(width, 1)), [&](IndexSpan rows) {
+    float* row = inputs_.data() + area(rows.first, width);
+    for (int r = rows.first; r < rows.end(); ++r) {
+      row = std::copy_n(observations + area(r, spec.observation_size), spec.observation_size, row);
+      row = std::copy_n(actions + area(r, spec.head_size), spec.head_size, row);
+    }
+  });
   return {critics_[0].forward(parameters, inputs_.data(), rows_),
           critics_[1].forward(parameters, inputs_.data(), rows_)};
 }
@@ -87,12 +97,12 @@ SacTerms SacLoss::critics(const float* parameters, const float* targets, const T
 }
 
 // d log pi / d u = 2 tanh(u) at constant z, and d log pi / d log sigma = -1 at constant u.
-void SacLoss::pass_back_sample(const float* noise, float d_log_prob, float* d_log_stds) {
+void SacLoss::pass_back_sample(const float* noise, float d_log_prob, float* d_log_stds, IndexSpan rows) {
   const int size = layout_.spec.head_size;
   const bool sde = layout_.spec.sde;
   const float* raw_log_stds = heads_ + size;
-  std::size_t n = 0;
-  for (int r = 0; r < rows_; ++r) {
+  std::size_t n = area(rows.first, size);
+  for (int r = rows.first; r < rows.end(); ++r) {
     for (std::size_t at = area(r, layout_.policy_head.outputs); n < area(r + 1, size); ++at, ++n) {
       const float action = actions_[n];
       const float d_u = d_actions_[n] * (1.0F - action * action) + d_log_prob * 2.0F * action;
@@ -101,6 +111,24 @@ void SacLoss::pass_back_sample(const float* noise, float d_log_prob, float* d_lo
       d_heads_[at] = mean_clipped ? 0.0F : d_u;
       d_log_stds[at] = std_clipped ? 0.0F : d_u * stds_[n] * noise[n] - d_log_prob;
     }
+  }
+}
+
+// A row's derivative passes through its smaller critic alone, which saves a sixteenth of an update's arithmetic.
+void SacLoss::pass_back_critics(const float* parameters, std::array<const float*, 2> values, IndexSpan rows) {
+  const int size = layout_.spec.head_size;
+  const std::span<int> own_rows = own_rows_.span().subspan(area(rows.first, 1));
+  float* const d_own_actions = d_own_actions_.data() + area(rows.first, size);
+  for (std::size_t i = 0; i < 2; ++i) {
+    std::size_t count = 0;
+    for (int r = rows.first; r < rows.end(); ++r) {
+      if ((values[1][r] < values[0][r]) == (i == 1)) own_rows[count++] = r;
+    }
+    if (count == 0) continue;
+    critics_[i].last_inputs_gradient_of_rows(parameters, own_rows.first(count), rows.first, d_values_.data(), size,
+                                             d_own_actions);
+    for (std::size_t n = 0; n < count; ++n)
+      std::copy_n(d_own_actions + n * area(size, 1), size, d_actions_.data() + area(own_rows[n], size));
   }
 }
 
@@ -113,21 +141,13 @@ SacTerms SacLoss::policy(const float* parameters, const TransitionColumns& batch
   sample(parameters, observations, noise);
   const auto values = judge(parameters, observations, actions_.data());
   std::fill_n(d_values_.data(), rows_, -weight);
-  // A row's derivative passes through its smaller critic alone, which saves a sixteenth of an update's arithmetic.
-  for (std::size_t i = 0; i < 2; ++i) {
-    std::size_t count = 0;
-    for (int r = 0; r < rows_; ++r) {
-      if ((values[1][r] < values[0][r]) == (i == 1)) own_rows_[count++] = r;
-    }
-    if (count == 0) continue;
-    critics_[i].keep_rows(own_rows_.span().first(count));
-    critics_[i].backward(parameters, d_values_.data(), {});
-    critics_[i].last_inputs_gradient(parameters, size, d_own_actions_.data());
-    for (std::size_t n = 0; n < count; ++n)
-      std::copy_n(d_own_actions_.data() + n * area(size, 1), size, d_actions_.data() + area(own_rows_[n], size));
-  }
   const bool sde = layout_.spec.sde;
-  pass_back_sample(noise, alpha * weight, sde ? deviations_.cleared_derivatives() : d_heads_.data() + size);
+  float* const d_log_stds = sde ? deviations_.cleared_derivatives() : d_heads_.data() + size;
+  parallel_pieces(row_pieces(rows_, critics_[0].cost()), [&](Piece piece) {
+    const IndexSpan rows = rows_of_piece(piece, {0, rows_});
+    pass_back_critics(parameters, values, rows);
+    pass_back_sample(noise, alpha * weight, d_log_stds, rows);
+  });
   if (sde) deviations_.backward(gradient, d_features_.data());
   policy_.backward(parameters, d_heads_.data(), gradient, sde ? d_features_.data() : nullptr);
   SacTerms terms;

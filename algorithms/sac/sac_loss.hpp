@@ -44,7 +44,10 @@ class SacLoss {
   void sample(const float* parameters, const float* observations, const float* noise);
   // Returns both critics' values of these observations and actions.
   std::array<const float*, 2> judge(const float* parameters, const float* observations, const float* actions);
-  void pass_back_sample(const float* noise, float d_log_prob, float* d_log_stds);
+  void sample_rows(const float* log_stds, const float* noise, IndexSpan rows);
+  // Writes d_actions_, the derivative of -min_i Q_i by the actions.
+  void pass_back_critics(const float* parameters, std::array<const float*, 2> values, IndexSpan rows);
+  void pass_back_sample(const float* noise, float d_log_prob, float* d_log_stds, IndexSpan rows);
 
   NetworkLayout layout_;
   SacSetting setting_;

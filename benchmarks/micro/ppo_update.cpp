@@ -2,6 +2,7 @@
 //
 //   ppo/update/PRESET/flat/threads:N        own kernels, backward pass written out; N learner threads, each with a network
 //                                           of its own or, where there is one for all, a part of each minibatch
+//   ppo/update/PRESET/divided/threads:N     N learner threads on one shard, with the serial result; N doubles up to the cores
 //   ppo/update/PRESET/autograd/threads:1    LibTorch's autograd in place of them
 //
 // The time is that of a whole learning phase, advantages and shuffling included; updates/s counts gradient steps.
@@ -15,6 +16,7 @@
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
 #include "parallel/agree/thread_update.hpp"
+#include "parallel/transport/usable_cores.hpp"
 
 namespace prl {
 namespace {
@@ -22,21 +24,22 @@ namespace {
 constexpr std::uint64_t kSeed = 1;
 constexpr int kEnvironments = 16;
 
-void update(benchmark::State& state, const std::string& preset, Backpropagation backpropagation, int threads) {
+void update(benchmark::State& state, const std::string& preset, Backpropagation backpropagation, UpdateThreads sharing) {
+  const int threads = sharing.threads();
   PresetNetwork network = make_preset_network(preset, "Pendulum-v1", kSeed);
   std::get<PpoSetting>(network.preset.setting).backpropagation = backpropagation;
   CollectedRound round(network, kEnvironments, kSeed);
   AlignedBuffer<float> parameters(network.layout.parameter_count);
   std::vector<AlignedBuffer<float>> gradients;
   LearnerStorage storage{parameters.span(), {}};
-  const int shards = threads_of_a_part(threads, static_cast<int>(network.layout.stacks.size()));
+  const int shards = threads_of_a_part(sharing.groups, static_cast<int>(network.layout.stacks.size()));
   for (int shard = 0; shard < shards; ++shard) {
     gradients.emplace_back(network.layout.parameter_count);
     storage.gradients.push_back(gradients.back().span());
   }
   const LearnerPlan plan = round.plan({shards, 0, shards}, kSeed);
   const std::unique_ptr<Learner> learner = make_learner(network.preset.setting, network.layout, plan, storage);
-  ThreadUpdate updates(*learner, shards, threads);
+  ThreadUpdate updates(*learner, shards, sharing);
   for (auto _ : state) {
     // Every iteration learns from the policy that the samples are of; the copy is a thousandth of the time.
     std::copy(network.parameters.span().begin(), network.parameters.span().end(), parameters.data());
@@ -51,9 +54,10 @@ void update(benchmark::State& state, const std::string& preset, Backpropagation 
   require(state, {.flops = samples * gradient_flops(network.layout) / cores, .cores = cores});
 }
 
-void register_update(const std::string& preset, const std::string& how, Backpropagation backpropagation, int threads) {
-  const std::string name = "ppo/update/" + preset + "/" + how + "/threads:" + std::to_string(threads);
-  benchmark::RegisterBenchmark(name.c_str(), update, preset, backpropagation, threads)
+void register_update(const std::string& preset, const std::string& how, Backpropagation backpropagation,
+                     UpdateThreads sharing) {
+  const std::string name = "ppo/update/" + preset + "/" + how + "/threads:" + std::to_string(sharing.threads());
+  benchmark::RegisterBenchmark(name.c_str(), update, preset, backpropagation, sharing)
       ->UseRealTime()
       ->Unit(benchmark::kMillisecond);
 }
@@ -63,9 +67,12 @@ void register_update(const std::string& preset, const std::string& how, Backprop
 
 int main(int argc, char** argv) {
   for (const char* preset : {"d4", "sb3", "tuned", "fast"}) {
-    prl::register_update(preset, "flat", prl::Backpropagation::kFlat, 1);
-    prl::register_update(preset, "flat", prl::Backpropagation::kFlat, 2);
-    prl::register_update(preset, "autograd", prl::Backpropagation::kAutograd, 1);
+    prl::register_update(preset, "flat", prl::Backpropagation::kFlat, {.groups = 1});
+    prl::register_update(preset, "flat", prl::Backpropagation::kFlat, {.groups = 2});
+    prl::register_update(preset, "autograd", prl::Backpropagation::kAutograd, {.groups = 1});
+    for (int threads = 2; threads == 2 || threads <= prl::usable_cores(); threads *= 2) {
+      prl::register_update(preset, "divided", prl::Backpropagation::kFlat, {.group_size = threads});
+    }
   }
   return prl::run_benchmarks(argc, argv);
 }

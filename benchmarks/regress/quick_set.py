@@ -19,6 +19,7 @@ ROWS_OF_PROGRAM = {
     "simulator_stepping": ("simulator/step/gym:CartPole-v1/environments:8/workers:1/sync:1",),
     "policy_inference": ("policy/forward/d4/kernel/batch:1", "policy/forward/d4/kernel/batch:16"),
     "policy_update": ("a2c/update/tuned/flat", "vtrace/update/tuned/flat", "reinforce/update/baseline/flat"),
+    "ppo_update": ("ppo/update/d4/divided/threads:2",),
     "dqn_update": ("dqn/update/tuned/flat/batch:64",),
     "round_update": ("sac/update/fast", "trpo/update/zoo", "ippo/update/tuned", "mappo/update/tuned"),
     "images": ("image/gradient/batch:32",),

@@ -38,10 +38,8 @@ ImageEncoder::ImageEncoder(const NetworkLayout& layout, int max_rows)
     : observation_size_(layout.spec.observation_size),
       vector_size_(layout.spec.vector_size()),
       feature_count_(layout.stacks.front().front().inputs),
-      features_(area(max_rows, feature_count_)),
-      scaled_(area(observation_size_, sizeof(float))) {
+      features_(area(max_rows, feature_count_)) {
   int feature = 0;
-  int widest_patch = 0;
   std::size_t most_weights = 0;
   for (std::size_t image = 0; image < layout.fields.images.size(); ++image) {
     const TypedField<std::uint8_t>& pixels = layout.fields.images[image];
@@ -55,14 +53,26 @@ ImageEncoder::ImageEncoder(const NetworkLayout& layout, int max_rows)
       if (l == 0) locate_pixels(layers_.back());
       height = (height - place.kernel) / place.stride + 1;
       width = (width - place.kernel) / place.stride + 1;
-      widest_patch = std::max(widest_patch, layers_.back().patch_stride());
+      widest_patch_ = std::max(widest_patch_, layers_.back().patch_stride());
+      cost_ += static_cast<double>(place.activations) * place.filters.inputs;
       most_weights = std::max(most_weights, place.filters.weight_count());
     }
     layers_.back().first_feature = feature;
     feature += static_cast<int>(layers_.back().place.activations);
   }
-  patches_ = AlignedBuffer<float>(area(kPatchesAtOnce, widest_patch));
   transposed_ = AlignedBuffer<float>(most_weights);
+  add_scratch();
+}
+
+void ImageEncoder::add_scratch() {
+  scratch_.push_back({AlignedBuffer<float>(area(kPatchesAtOnce, widest_patch_)),
+                      AlignedBuffer<float>(area(observation_size_, sizeof(float)))});
+}
+
+int ImageEncoder::prepare_pieces(int images) {
+  const int pieces = pieces_for(images, cost_);
+  while (scratch_.size() < area(pieces, 1)) add_scratch();
+  return pieces;
 }
 
 void ImageEncoder::pack_weights(Layer& layer, const float* parameters) {
@@ -73,82 +83,94 @@ void ImageEncoder::pack_weights(Layer& layer, const float* parameters) {
   }
 }
 
-const float* ImageEncoder::scaled_pixels(const Layer& layer, int row) {
+const float* ImageEncoder::scaled_pixels(const Layer& layer, int row, int piece) {
+  Scratch& own = scratch_[area(piece, 1)];
   const std::uint8_t* const pixels = layer.pixels.of(observations_ + area(row, observation_size_));
-  if (pixels != scaled_from_) {
-    std::transform(pixels, pixels + layer.pixels.size(), scaled_.data(),
+  if (pixels != own.scaled_from) {
+    std::transform(pixels, pixels + layer.pixels.size(), own.scaled.data(),
                    [](std::uint8_t pixel) { return static_cast<float>(pixel) * (1.0F / 255.0F); });
-    scaled_from_ = pixels;
+    own.scaled_from = pixels;
   }
-  return scaled_.data();
+  return own.scaled.data();
 }
 
-void ImageEncoder::unroll_pixels(const Layer& layer, int first, int count) {
+void ImageEncoder::unroll_pixels(const Layer& layer, int first, int count, int piece) {
   layer.for_patches(first, count, [&](int number, int image, int offset) {
-    const float* const corner = scaled_pixels(layer, image) + offset;
-    float* to = patches_.data() + area(number, layer.patch_stride());
+    const float* const corner = scaled_pixels(layer, image, piece) + offset;
+    float* to = patches(piece) + area(number, layer.patch_stride());
     for (const int element : layer.element_offsets) *to++ = corner[element];
   });
 }
 
-float* ImageEncoder::unroll(std::size_t layer, int first, int count) {
+float* ImageEncoder::unroll(std::size_t layer, int first, int count, int piece, IndexSpan elements) {
   const Layer& own = layers_[layer];
+  float* const unrolled = patches(piece);
   if (own.is_first()) {
-    unroll_pixels(own, first, count);
-    return patches_.data();
+    unroll_pixels(own, first, count, piece);
+    return unrolled;
   }
+  if (elements.count == 0) elements = {0, own.depth()};
   const Layer& below = layers_[layer - 1];
   const int channels = own.place.channels;
   const int run = own.place.kernel * channels;
+  const int first_run = elements.first / run;
   own.for_patches(first, count, [&](int number, int image, int offset) {
-    const float* from = below.activations.data() + area(image, 1) * below.place.activations + area(offset, channels);
-    float* to = patches_.data() + area(number, own.patch_stride());
-    for (int y = 0; y < own.place.kernel; ++y, from += area(own.width, channels)) to = std::copy_n(from, run, to);
+    const float* corner = below.activations.data() + area(image, 1) * below.place.activations + area(offset, channels);
+    float* const to = unrolled + area(number, own.patch_stride());
+    for (int y = first_run; y * run < elements.end(); ++y) {
+      const int begin = std::max(y * run, elements.first);
+      const int end = std::min((y + 1) * run, elements.end());
+      std::copy_n(corner + area(y * own.width, channels) + (begin - y * run), end - begin, to + begin);
+    }
   });
-  return patches_.data();
+  return unrolled;
 }
 
-void ImageEncoder::convolve_in_place(Layer& layer, const float* bias, int rows) {
-  for (int row = 0; row < rows; ++row) {
+void ImageEncoder::convolve_in_place(Layer& layer, const float* bias, IndexSpan images, int piece) {
+  for (int row = images.first; row < images.end(); ++row) {
     MatrixProduct product = product_of_patches(layer, bias, row * layer.positions(), layer.positions());
-    product.a = scaled_pixels(layer, row);
+    product.a = scaled_pixels(layer, row, piece);
     multiply_indirect({product, layer.patch_offsets.data(), layer.element_offsets.data()});
   }
 }
 
-void ImageEncoder::convolve_unrolled(std::size_t l, const float* bias, int rows) {
+void ImageEncoder::convolve_unrolled(std::size_t l, const float* bias, IndexSpan images, int piece) {
   Layer& layer = layers_[l];
-  const int patches = rows * layer.positions();
-  for (int first = 0; first < patches; first += kPatchesAtOnce) {
-    const int count = std::min(kPatchesAtOnce, patches - first);
+  const int end = images.end() * layer.positions();
+  for (int first = images.first * layer.positions(); first < end; first += kPatchesAtOnce) {
+    const int count = std::min(kPatchesAtOnce, end - first);
     MatrixProduct product = product_of_patches(layer, bias, first, count);
-    product.a = unroll(l, first, count);
+    product.a = unroll(l, first, count, piece);
     product.a_row_stride = layer.patch_stride();
     multiply(product);
   }
 }
 
-const float* ImageEncoder::forward(const float* parameters, const float* observations, int rows) {
-  observations_ = observations;
-  scaled_from_ = nullptr;
+void ImageEncoder::encode(const float* parameters, IndexSpan images, int piece) {
   for (std::size_t l = 0; l < layers_.size(); ++l) {
     Layer& layer = layers_[l];
-    pack_weights(layer, parameters);
     const float* const bias = parameters + layer.place.filters.bias_offset;
     if (layer.is_first()) {
-      convolve_in_place(layer, bias, rows);
+      convolve_in_place(layer, bias, images, piece);
     } else {
-      convolve_unrolled(l, bias, rows);
+      convolve_unrolled(l, bias, images, piece);
     }
-    for (int row = 0; layer.first_feature >= 0 && row < rows; ++row) {
+    for (int row = images.first; layer.first_feature >= 0 && row < images.end(); ++row) {
       transpose(layer.activations.data() + area(row, 1) * layer.place.activations, layer.positions(), layer.outputs(),
                 features_.data() + area(row, feature_count_) + layer.first_feature);
     }
   }
-  for (int row = 1; row <= rows; ++row) {
-    std::copy_n(observations + area(row, observation_size_) - vector_size_, vector_size_,
+  for (int row = images.first + 1; row <= images.end(); ++row) {
+    std::copy_n(observations_ + area(row, observation_size_) - vector_size_, vector_size_,
                 features_.data() + area(row, feature_count_) - vector_size_);
   }
+}
+
+const float* ImageEncoder::forward(const float* parameters, const float* observations, int rows) {
+  observations_ = observations;
+  for (Scratch& own : scratch_) own.scaled_from = nullptr;
+  for (Layer& layer : layers_) pack_weights(layer, parameters);
+  parallel_pieces(prepare_pieces(rows), [&](Piece piece) { encode(parameters, piece.share_of(rows), piece.index); });
   return features_.data();
 }
 

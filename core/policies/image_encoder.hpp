@@ -7,13 +7,15 @@
 // runs, and only as many patches are unrolled at a time as the second-level cache holds. The first layer's patches
 // are many short runs, so its product reads them in place.
 //
-// An image's features are bitwise identical for any batch and register width. Nothing is allocated after construction.
+// An image's features are bitwise identical for any batch and register width, so lent threads divide the images
+// (core/process/parallel_pieces.hpp). After construction, it allocates only when it gets more threads than before.
 #pragma once
 
 #include <vector>
 
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/policies/network_layout.hpp"
+#include "core/process/parallel_pieces.hpp"
 
 namespace prl {
 
@@ -72,29 +74,41 @@ class ImageEncoder {
   // `observations` are [rows][observation_size], without a mask.
   const float* forward(const float* parameters, const float* observations, int rows);
 
+  // Returns into how many pieces a pass over that many images is divided. Each piece then has buffers for the calls below.
+  int prepare_pieces(int images);
+
   // These give the backward pass the last forward()'s data. Patches are [count][patch_stride], and the caller may
-  // overwrite them until the next call.
+  // overwrite them until the piece's next call. Only the given `elements` of each patch are written, if there are any.
   const std::vector<Layer>& layers() const { return layers_; }
-  float* unroll(std::size_t layer, int first, int count);
-  // One row's pixels for a first layer, divided by 255. They are valid until the next call.
-  const float* scaled_pixels(const Layer& layer, int row);
+  float* unroll(std::size_t layer, int first, int count, int piece = 0, IndexSpan elements = {});
+  float* patches(int piece) { return scratch_[area(piece, 1)].patches.data(); }
+  // One row's pixels for a first layer, divided by 255. They are valid until the piece's next call.
+  const float* scaled_pixels(const Layer& layer, int row, int piece = 0);
 
  private:
+  struct alignas(kCacheLineBytes) Scratch {
+    AlignedBuffer<float> patches;
+    AlignedBuffer<float> scaled;  // one image
+    const std::uint8_t* scaled_from = nullptr;
+  };
+
+  void add_scratch();
   void pack_weights(Layer& layer, const float* parameters);
-  void convolve_in_place(Layer& layer, const float* bias, int rows);
-  void convolve_unrolled(std::size_t l, const float* bias, int rows);
-  void unroll_pixels(const Layer& layer, int first, int count);
+  void encode(const float* parameters, IndexSpan images, int piece);
+  void convolve_in_place(Layer& layer, const float* bias, IndexSpan images, int piece);
+  void convolve_unrolled(std::size_t l, const float* bias, IndexSpan images, int piece);
+  void unroll_pixels(const Layer& layer, int first, int count, int piece);
 
   int observation_size_;
   int vector_size_;
   int feature_count_;
+  int widest_patch_ = 0;
+  double cost_ = 0.0;  // the multiply-adds of one row
   const float* observations_ = nullptr;
   std::vector<Layer> layers_;
-  AlignedBuffer<float> patches_;
   AlignedBuffer<float> transposed_;
   AlignedBuffer<float> features_;
-  AlignedBuffer<float> scaled_;  // one image
-  const std::uint8_t* scaled_from_ = nullptr;
+  std::vector<Scratch> scratch_;  // by piece
 };
 
 }  // namespace prl

@@ -16,6 +16,7 @@
 #include "core/numerics/host_device.hpp"
 #include "core/policies/network_layout.hpp"
 #include "core/policies/network_module.hpp"
+#include "core/process/parallel_pieces.hpp"
 
 namespace prl {
 
@@ -52,12 +53,15 @@ class ObservationNormaliser {
     const float* variances = parameters + (size > 0 ? buffers_.variances_offset() : 0);
     std::transform(variances, variances + size, scales_.data(), inverse_deviation);
     const std::size_t copied = size_ - size;
-    for (std::size_t row = 0; row < area(rows, 1); ++row) {
-      const float* from = observations + row * stride_ + copied;
-      float* to = std::copy_n(from - copied, copied, rows_.data() + row * size_);
-      for (std::size_t k = 0; k < size; ++k) to[k] = normalised_input(from[k], means[k], scales_[k]);
-      for (const auto& [begin, end] : raw_) std::copy(from + begin, from + end, to + begin);
-    }
+    constexpr double kCostOfValue = 16.0;
+    parallel_spans(rows, kCostOfValue * static_cast<double>(size_), [&](IndexSpan own) {
+      for (std::size_t row = area(own.first, 1); row < area(own.end(), 1); ++row) {
+        const float* from = observations + row * stride_ + copied;
+        float* to = std::copy_n(from - copied, copied, rows_.data() + row * size_);
+        for (std::size_t k = 0; k < size; ++k) to[k] = normalised_input(from[k], means[k], scales_[k]);
+        for (const auto& [begin, end] : raw_) std::copy(from + begin, from + end, to + begin);
+      }
+    });
     return rows_.data();
   }
 

@@ -28,6 +28,9 @@ class LoopThreads {
   // Calls body(0) to body(count - 1) once each. The calls see what the caller wrote before, and the caller afterwards
   // sees what they wrote. Rethrows what one of them throws.
   virtual void divide(int count, IndexedWork body) = 0;
+
+  // The number of threads that share a loop, the caller included.
+  virtual int size() const { return 1; }
 };
 
 // Lends threads to the calling thread's parallel_for() loops until the end of the scope. Null lends none.

@@ -8,6 +8,7 @@
 
 #include "core/accounting/time_account.hpp"
 #include "core/accounting/update_parts.hpp"
+#include "core/process/parallel_pieces.hpp"
 #include "parallel/agree/gradient_agreement.hpp"
 #include "parallel/agree/gradient_reduction.hpp"
 #include "parallel/transport/core_share.hpp"
@@ -30,25 +31,43 @@ void add_range(std::vector<ParameterRange>& ranges, ParameterRange range) {
   }
 }
 
+int blocks_of(std::size_t parameters) { return static_cast<int>((parameters + kSquareSumBlock - 1) / kSquareSumBlock); }
+
+// The sums are cheaper than the optimiser step, but are divided alike, so that a gradient stays in one core's cache.
+int pieces_of_parameters(std::size_t parameters) {
+  constexpr double kCostOfStep = 32.0;
+  return pieces_for(blocks_of(parameters), kCostOfStep * kSquareSumBlock);
+}
+
 }  // namespace
 
 int threads_of_a_part(int threads, int parts) { return threads / std::gcd(threads, parts); }
 
 ThreadUpdate::ThreadUpdate(Learner& learner, int shards, int threads, ThreadTeam* team)
+    : ThreadUpdate(learner, shards, UpdateThreads{.groups = threads}, team) {}
+
+ThreadUpdate::ThreadUpdate(Learner& learner, int shards, UpdateThreads threads, ThreadTeam* team)
     : learner_(learner),
       shards_(shards),
-      threads_(checked(threads, shards, learner.gradient_parts())),
-      rows_(threads_of_a_part(threads, learner.gradient_parts())),
-      one_barrier_(threads > 1 && threads == learner.gradient_parts() && learner.finishes_updates_late()),
+      threads_(threads.threads()),
+      groups_(checked(threads.groups, shards, learner.gradient_parts())),
+      rows_(threads_of_a_part(groups_, learner.gradient_parts())),
+      one_barrier_(groups_ > 1 && groups_ == learner.gradient_parts() && learner.finishes_updates_late()),
       sum_(shards == 1 && !one_barrier_ ? 0 : learner.parameters().size()),
-      shares_(static_cast<std::size_t>(threads)),
-      barrier_(threads),
-      waiter_(waiter_for(threads)),
+      shares_(static_cast<std::size_t>(groups_)),
+      barrier_(groups_),
+      waiter_(waiter_for(threads_)),
       team_(team) {
+  if (threads.group_size < 1) throw std::invalid_argument("a group of learner threads needs at least one thread");
   divide_blocks();
   if (one_barrier_) divide_by_parts();
+  for (Share& share : shares_) {
+    share.gradients = AlignedBuffer<const float*>(area(shards_, threads.group_size));
+    for (const ParameterRange range : share.ranges) share.parameters += range.size();
+    if (threads.group_size > 1) share.group = std::make_unique<ForkJoinGroup>(threads.group_size, waiter_);
+  }
   exchanged_bytes_ = count_exchanged_bytes();
-  if (team_ == nullptr || team_->size() != threads) team_ = &started_team_.emplace(threads, waiter_);
+  if (team_ == nullptr || team_->size() != threads_) team_ = &started_team_.emplace(threads_, waiter_);
 }
 
 ThreadUpdate::~ThreadUpdate() {
@@ -57,14 +76,13 @@ ThreadUpdate::~ThreadUpdate() {
 
 void ThreadUpdate::divide_blocks() {
   const int parts = learner_.gradient_parts();
-  const int columns = threads_ / rows_;
-  for (int thread = 0; thread < threads_; ++thread) {
+  const int columns = groups_ / rows_;
+  for (int thread = 0; thread < groups_; ++thread) {
     Share& share = shares_[static_cast<std::size_t>(thread)];
     const int column = thread / rows_;
     const int row = thread % rows_;
     share.parts = {column * parts / columns, (column + 1) * parts / columns};
     share.shards = {row * shards_ / rows_, (row + 1) * shards_ / rows_};
-    share.gradients = AlignedBuffer<const float*>(static_cast<std::size_t>(shards_));
   }
   const std::size_t count = learner_.parameters().size();
   std::vector<std::vector<std::size_t>> blocks_of_column(static_cast<std::size_t>(columns));
@@ -116,7 +134,8 @@ std::size_t ThreadUpdate::count_exchanged_bytes() const {
   for (const Share& share : shares_) {
     const auto foreign_shards = static_cast<std::size_t>(shards_ - (share.shards.end - share.shards.begin));
     for (const std::size_t block : share.blocks) floats += blocks_[block].size() * foreign_shards;
-    for (const ParameterRange range : share.ranges) floats += range.size() * static_cast<std::size_t>(rows_ - 1);
+    const int readers = rows_ * (threads_ / groups_);
+    floats += share.parameters * static_cast<std::size_t>(readers - 1);
   }
   // Any thread may be the one that reads a joint block, so those count whole.
   const std::size_t copies = one_barrier_ ? 1 : static_cast<std::size_t>(shards_);
@@ -146,7 +165,7 @@ void ThreadUpdate::divide(int count, IndexedWork body) {
 
 void ThreadUpdate::run() {
   if (one_barrier_) learner_.separate_parts();
-  team_->run([this](int thread) { run_updates(thread); });
+  team_->run([this](int thread) { take_part(thread); });
   if (one_barrier_) learner_.join_parts();
   if (one_barrier_ && learner_.updates_due() > 0) finish_update();
   if (!error_) return;
@@ -167,10 +186,18 @@ void ThreadUpdate::guard(const Phase& phase) {
   }
 }
 
-void ThreadUpdate::run_updates(int thread) {
+void ThreadUpdate::take_part(int thread) {
   enter_as_learner(thread);
+  const int group_size = threads_ / groups_;
+  Share& share = shares_[static_cast<std::size_t>(thread / group_size)];
+  if (const int member = thread % group_size; member > 0) return share.group->serve(member);
+  const LoopThreadsScope lending(share.group.get());
+  run_updates(share);
+  if (share.group != nullptr) share.group->dismiss();
+}
+
+void ThreadUpdate::run_updates(Share& share) {
   const PartScope learning(TimePart::kOther);
-  Share& share = shares_[static_cast<std::size_t>(thread)];
   const std::span<const float> gradient = summed_gradient(share);
   for (int update = 0; update < learner_.updates_due() && !leave_; ++update) {
     switch_to_gradients();
@@ -188,9 +215,7 @@ void ThreadUpdate::run_updates(int thread) {
       guard([&] { finish_sums(share); });
       if (one_barrier_ && update > 0) finish_update();
     });
-    guard([&] {
-      for (const ParameterRange range : share.ranges) learner_.apply_gradient(range, gradient, gradient_square_sum_);
-    });
+    guard([&] { step_share(share, gradient); });
     if (!one_barrier_) barrier_.arrive_and_wait(waiter_, [this] { finish_update(); });
   }
 }
@@ -212,24 +237,44 @@ std::span<const float> ThreadUpdate::summed_gradient(const Share& share) {
   return shards_ == 1 ? learner_.gradient_of_part(0, share.parts.begin) : sum_.span();
 }
 
-void ThreadUpdate::sum_range(ParameterRange range, Share& share) {
+void ThreadUpdate::sum_range(ParameterRange range, Share& share, int piece) {
+  const std::span<const float*> gradients = share.gradients.span().subspan(area(piece, shards_), area(shards_, 1));
   for (int shard = 0; shard < shards_; ++shard) {
     const std::span<const float> gradient = learner_.gradient_of_part(shard, share.parts.begin);
-    share.gradients[static_cast<std::size_t>(shard)] = gradient.data() + range.begin;
+    gradients[static_cast<std::size_t>(shard)] = gradient.data() + range.begin;
   }
-  sum_gradients(share.gradients.span(), range.size(), sum_.data() + range.begin);
+  sum_gradients(gradients, range.size(), sum_.data() + range.begin);
 }
 
-void ThreadUpdate::sum_block(std::size_t block, Share& share) {
+void ThreadUpdate::sum_block(std::size_t block, Share& share, int piece) {
   const ParameterRange range = blocks_[block];
-  if (shards_ > 1) sum_range(range, share);
+  if (shards_ > 1) sum_range(range, share, piece);
   block_square_sums_[block] = square_sum(summed_gradient(share).subspan(range.begin, range.size()));
 }
 
 void ThreadUpdate::sum_share(Share& share) {
   for (const ParameterRange piece : share.pieces) sum_range(piece, share);
-  for (const std::size_t block : share.blocks) sum_block(block, share);
+  parallel_pieces(pieces_of_parameters(share.parameters), [&](Piece piece) {
+    const IndexSpan own = piece.share_of(static_cast<int>(share.blocks.size()));
+    for (int k = own.first; k < own.end(); ++k) sum_block(share.blocks[area(k, 1)], share, piece.index);
+  });
   for (const std::size_t block : share.joint_blocks) sum_block(block, share);
+}
+
+void ThreadUpdate::step_share(const Share& share, std::span<const float> gradient) {
+  parallel_pieces(pieces_of_parameters(share.parameters), [&](Piece piece) {
+    // The piece's borders count the parameters of all ranges, one range after the other.
+    const IndexSpan own = piece.share_of(blocks_of(share.parameters));
+    const std::size_t own_begin = area(own.first, kSquareSumBlock);
+    const std::size_t own_end = area(own.end(), kSquareSumBlock);
+    std::size_t before = 0;
+    for (const ParameterRange range : share.ranges) {
+      const std::size_t begin = std::clamp(own_begin, before, before + range.size()) - before;
+      const std::size_t end = std::clamp(own_end, before, before + range.size()) - before;
+      if (begin < end) learner_.apply_gradient({range.begin + begin, range.begin + end}, gradient, gradient_square_sum_);
+      before += range.size();
+    }
+  });
 }
 
 void ThreadUpdate::sum_joint_blocks(Share& share) {

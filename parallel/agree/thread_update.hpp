@@ -13,12 +13,16 @@
 //
 //   T threads, P parts:   gcd(T, P) columns of T / gcd(T, P) rows, at most one row a shard
 //
+// Each place of that grid may be a group of threads. Its leader does what is said above, and lends the others to the loops
+// of the gradient, the sums and the optimiser step (core/process/parallel_pieces.hpp).
+//
 // Sums are over shards in order and the norm is over blocks in order (square_sum()), so the parameters' bits depend on the
 // number of shards and not on the number of threads.
 #pragma once
 
 #include <atomic>
 #include <exception>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <span>
@@ -27,6 +31,7 @@
 #include "core/learner.hpp"
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/process/parallel_for.hpp"
+#include "parallel/transport/fork_join_group.hpp"
 #include "parallel/transport/shared_barrier.hpp"
 #include "parallel/transport/thread_team.hpp"
 
@@ -35,12 +40,21 @@ namespace prl {
 // Threads that share one part's shards, for that many threads and parts.
 int threads_of_a_part(int threads, int parts);
 
+// How threads share an update.
+struct UpdateThreads {
+  int groups = 1;      // each has its own parts and shards
+  int group_size = 1;  // the threads that divide one group's loops
+
+  int threads() const { return groups * group_size; }
+};
+
 class ThreadUpdate : private LoopThreads {
  public:
   // `learner` holds `shards` shards and must outlive this. Works with `team` if that has `threads` threads, and starts
   // threads - 1 otherwise; thread 0 is the caller of run(). `team` must outlive this, and be idle during the calls below.
   // Throws std::invalid_argument where threads would have nothing to do, std::system_error where threads cannot be had.
   ThreadUpdate(Learner& learner, int shards, int threads, ThreadTeam* team = nullptr);
+  ThreadUpdate(Learner& learner, int shards, UpdateThreads threads, ThreadTeam* team = nullptr);
   ~ThreadUpdate() override;
   ThreadUpdate(const ThreadUpdate&) = delete;
   ThreadUpdate& operator=(const ThreadUpdate&) = delete;
@@ -55,6 +69,7 @@ class ThreadUpdate : private LoopThreads {
   int threads() const { return threads_; }
 
   // The bytes that threads read of what other threads wrote in one update: gradients, their square sums and parameters.
+  // It leaves out the activations and gradients that pass between the threads of a group.
   std::size_t exchanged_bytes() const { return exchanged_bytes_; }
 
  private:
@@ -63,7 +78,7 @@ class ThreadUpdate : private LoopThreads {
     int end = 0;
   };
 
-  // What a thread does of an update.
+  // What a group does of an update.
   struct Share {
     IndexRange parts;
     IndexRange shards;
@@ -71,19 +86,24 @@ class ThreadUpdate : private LoopThreads {
     std::vector<std::size_t> joint_blocks;  // whose sums it makes too, where all gradients are complete by then
     std::vector<ParameterRange> ranges;     // that it steps
     std::vector<ParameterRange> pieces;     // of joint blocks, which it sums where there is one barrier
-    AlignedBuffer<const float*> gradients;  // scratch, one a shard
+    AlignedBuffer<const float*> gradients;  // scratch, one a shard for each of the group's threads
+    std::size_t parameters = 0;             // in `ranges`
+    std::unique_ptr<ForkJoinGroup> group;   // null for a group of one thread
   };
 
   void divide_blocks();
   void divide_by_parts();
   std::size_t count_exchanged_bytes() const;
   void divide(int count, IndexedWork body) override;
+  int size() const override { return threads_; }
   void enter_as_learner(int thread) const;
-  void run_updates(int thread);
+  void take_part(int thread);
+  void run_updates(Share& share);
   void compute_gradients(int update, const Share& share);
   void sum_share(Share& share);
-  void sum_block(std::size_t block, Share& share);
-  void sum_range(ParameterRange range, Share& share);
+  void sum_block(std::size_t block, Share& share, int piece = 0);
+  void sum_range(ParameterRange range, Share& share, int piece = 0);
+  void step_share(const Share& share, std::span<const float> gradient);
   std::span<const float> summed_gradient(const Share& share);
   // By one thread, while the others wait at the barrier.
   void finish_sums(Share& share);
@@ -96,7 +116,8 @@ class ThreadUpdate : private LoopThreads {
   Learner& learner_;
   int shards_;
   int threads_;
-  int rows_;  // threads that share a part
+  int groups_;
+  int rows_;  // groups that share a part
   bool one_barrier_;
   std::size_t exchanged_bytes_ = 0;
   AlignedBuffer<float> sum_;
@@ -104,7 +125,7 @@ class ThreadUpdate : private LoopThreads {
   std::vector<double> block_square_sums_;  // by block
   std::vector<std::size_t> range_ends_;    // by shard: the first block after its range's
   std::vector<std::size_t> joint_blocks_;  // in which parts meet
-  std::vector<Share> shares_;              // by thread
+  std::vector<Share> shares_;              // by group
   alignas(kCacheLineBytes) double gradient_square_sum_ = 0.0;
   SharedBarrier barrier_;
   Waiter waiter_;

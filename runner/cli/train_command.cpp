@@ -18,6 +18,7 @@
 #include "runner/cli/commands.hpp"
 #include "runner/cli/episode_phase_watch.hpp"
 #include "runner/cli/lag_report.hpp"
+#include "runner/cli/learner_report.hpp"
 #include "runner/cli/memory_demand.hpp"
 #include "runner/cli/progress.hpp"
 #include "runner/cli/rollout_hints.hpp"
@@ -220,6 +221,7 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
       print_chosen_threads(configuration, result);
       print_rollout_hint(configuration, result, outputs.contention().total());
     }
+    print_learner_limit(configuration);
     outputs.contention().print();
     print_files({options.record, options.save_policy, options.save_best_policy, configuration.checkpoint.file,
                  options.trace, options.tensorboard});

@@ -11,6 +11,7 @@
 #include "device/rollouts/rollout_network.hpp"
 #include "parallel/agree/thread_update.hpp"
 #include "runner/config/cell_matrix.hpp"
+#include "runner/config/update_threads.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/launch/central_cells.hpp"
 #include "runner/launch/mpi_learner_cells.hpp"
@@ -93,15 +94,16 @@ void describe_workers(const RunConfiguration& c, ModeDescriptor& mode) {
 // A central learner.
 
 void check_learner_threads(const RunConfiguration& c) {
+  if (can_share_whole_passes(c, c.learner_threads)) return;
+  const std::string_view obstacle = why_passes_are_whole(c);
+  if (obstacle.empty() && c.learner_threads % c.shards == 0) return;
   const int networks = gradient_parts_of(c.rule, c.network);
-  const int each = threads_of_a_part(c.learner_threads, networks);
-  require(c.shards > 1 || networks > 1 || each == 1,
-          "--learner-threads with --shards 1 gives a thread to each network, which needs PPO, SAC or MAPPO with "
-          "prl's own separate policy and value networks (--trunk separate); otherwise omit --shards, which divides "
-          "each minibatch and changes the rounding");
-  require(c.shards % each == 0,
-          fmt::format("{} learner threads cannot share {} shards evenly: give a multiple of {} as --shards",
-                      c.learner_threads, c.shards, each));
+  require(c.shards > 1,
+          fmt::format("{}, so --shards 1 allows at most --learner-threads {}, one for each separate network; otherwise "
+                      "omit --shards, which divides each minibatch and changes the rounding",
+                      obstacle, networks));
+  throw UsageError(fmt::format("{} learner threads cannot share {} shards evenly: give a multiple of {} as --shards",
+                               c.learner_threads, c.shards, threads_of_a_part(c.learner_threads, networks)));
 }
 
 void check_gpu_kernels(const RunConfiguration& c) {

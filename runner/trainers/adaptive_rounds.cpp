@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <bit>
 #include <cstdlib>
 #include <system_error>
 
@@ -10,6 +11,7 @@
 #include "parallel/collect/thread_collector.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/usable_cores.hpp"
+#include "runner/config/update_threads.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/process/turns.hpp"
 
@@ -43,10 +45,12 @@ std::vector<int> possible_rollout_threads(const RunConfiguration& c) {
 }  // namespace
 
 std::vector<int> possible_learner_threads(const RunConfiguration& c, int most) {
-  const int networks = gradient_parts_of(c.rule, c.network);
+  const bool divides_passes = why_passes_are_whole(c).empty();
   std::vector<int> counts = {1};
   for (int threads = 2; threads <= most; ++threads) {
-    if (c.shards % threads_of_a_part(threads, networks) == 0) counts.push_back(threads);
+    // Steps of at least a third stand out from the noise of a trial. They give 2, 3, 4, 6, 8, 12, 16 and so on.
+    const bool is_step = std::has_single_bit(static_cast<unsigned>(threads % 3 == 0 ? threads / 3 : threads));
+    if (divides_passes ? is_step || threads == most : can_share_whole_passes(c, threads)) counts.push_back(threads);
   }
   return counts;
 }
@@ -97,7 +101,7 @@ void AdaptiveRounds::change_threads(ThreadCounts threads) {
   threads_ = threads;
   // Threads that cannot be started must fail here, and not within the round.
   workers.await_start();
-  set_learner_threads(threads.learning);
+  set_learner_threads(update_threads_of(configuration_, threads.learning));
 }
 
 void AdaptiveRounds::change_threads_if_possible(ThreadCounts threads) {

@@ -11,7 +11,7 @@
 
 namespace prl {
 
-// The numbers of learner threads up to `most` that can share the run's shards and networks evenly, in ascending order.
+// The numbers of learner threads up to `most` that are worth a trial, in ascending order.
 std::vector<int> possible_learner_threads(const RunConfiguration& configuration, int most);
 
 // Whether the run can go beyond its `workers` when steps block, up to one thread for each environment.

@@ -7,6 +7,7 @@
 #include "parallel/schedule/own_updates.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "runner/config/learner_choice.hpp"
+#include "runner/config/update_threads.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/trainers/starting_parameters.hpp"
 
@@ -73,7 +74,7 @@ CentralRounds::CentralRounds(const RunConfiguration& c, const NetworkLayout& lay
     storage.gradients.push_back(gradients_.back().span());
   }
   learner_ = make_central_learner(c, layout, learner_plan(c, {c.shards, 0, c.shards}), std::move(storage));
-  set_learner_threads(c.learner_threads);
+  set_learner_threads(update_threads_of(c, c.learner_threads));
   RunState state;
   add_learner_state(state);
   restore_state(c, state);
@@ -88,11 +89,11 @@ CentralRounds::CentralRounds(const RunConfiguration& c, const NetworkLayout& lay
   }
 }
 
-void CentralRounds::set_learner_threads(int threads) {
+void CentralRounds::set_learner_threads(UpdateThreads threads) {
   const auto shards = static_cast<int>(gradients_.size());
-  learns_alone_ = threads == 1 && (workers_ > 1 || pipelined_);
+  learns_alone_ = threads.threads() == 1 && (workers_ > 1 || pipelined_);
   threads_.reset();
-  if (shards == 1 && threads == 1) return;
+  if (shards == 1 && threads.threads() == 1) return;
   threads_ = std::make_unique<ThreadUpdate>(*learner_, shards, threads, collector_->idle_threads());
 }
 

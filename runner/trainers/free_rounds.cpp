@@ -9,6 +9,7 @@
 #include "parallel/schedule/lag_gate.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/usable_cores.hpp"
+#include "runner/config/update_threads.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/process/interrupt.hpp"
 #include "runner/process/turns.hpp"
@@ -53,7 +54,7 @@ FreeRounds::FreeRounds(const RunConfiguration& c, const NetworkLayout& layout, s
     storage.gradients.push_back(gradients_.back().span());
   }
   learner_ = make_central_learner(c, layout, plan_of_segments(c), std::move(storage));
-  threads_ = std::make_unique<ThreadUpdate>(*learner_, c.shards, c.learner_threads);
+  threads_ = std::make_unique<ThreadUpdate>(*learner_, c.shards, update_threads_of(c, c.learner_threads));
   std::copy_n(parameters_.data(), acting_.size(), acting_.data());
   RunState state;
   add_learner_state(state);

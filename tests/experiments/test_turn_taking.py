@@ -146,7 +146,7 @@ cells = { serial = {}, threads = { collect = "threads", workers = 2 } }
 def test_a_listed_mode_that_cannot_run_is_left_out_and_wall_times_are_refused(tmp_path):
     study = tmp_path / "mine.toml"
     study.write_text("""
-options = { env = "Pendulum-v1", preset = "tuned", trunk = "shared", rounds = 2 }
+options = { env = "Pendulum-v1", preset = "tuned", trunk = "shared", backpropagation = "autograd", rounds = 2 }
 groups.speed = { modes = "grid", worker_counts = [2], turn_rounds = 1, cells = { serial = {} } }
 """)
     options = reproduce.parse_arguments(["--study", str(study), "--prl", str(PRL), "--output", str(tmp_path / "out")])

@@ -156,7 +156,7 @@ REFUSED = [
     ("--collect threads --workers 2 --agreement server --schedule free-running --server-shards 2", "only one shard"),
     ("--steps-per-round 100", "--steps-per-round 100 is no multiple of --envs 8"),
     ("--learner-threads 2 --shards 3", "2 learner threads cannot share 3 shards"),
-    ("--learner-threads 2 --shards 1 --trunk shared", "separate policy and value networks"),
+    ("--learner-threads 2 --shards 1 --trunk shared --recurrent lstm", "an LSTM"),
     ("--collect threads --workers 2 --threads-per-worker 2", "with --collect threads give --collect threads --workers 4"),
     ("--collect processes --workers 2 --inference learner --threads-per-worker 2", "use --inference workers"),
     ("--collect processes --workers 2 --threads-per-worker 5", "2 workers of 5 threads cannot share 8 environments"),
