@@ -45,7 +45,7 @@ SacLearner::SacLearner(const NetworkLayout& layout, const SacSetting& setting, c
       storage_(std::move(storage)),
       targets_(layout.parameter_count),
       unit_action_(area(1, layout.spec.head_size)),
-      adam_(layout.parameter_count, {.epsilon = 1e-8F}) {
+      adam_(layout.parameter_count, kSacAdam) {
   for (int s = plan.shards.first; s < plan.shards.first + plan.shards.count; ++s) {
     const int rows = share(setting.batch, s, plan.shards.total);
     shards_.push_back(
@@ -96,6 +96,26 @@ void SacLearner::take_steps(const SegmentView& segment, Shard& shard) {
   }
 }
 
+int SacLearner::rows_of(int shard) const {
+  return share(setting_.batch, plan_.shards.first + shard, plan_.shards.total);
+}
+
+void SacLearner::draw_batch(int shard, std::span<int> slots, TransitionColumns& batch) const {
+  const Shard& own = *shards_[static_cast<std::size_t>(shard)];
+  const auto update = static_cast<std::uint64_t>(adam_.updates());
+  Rng rng(plan_.seed, RandomPurpose::kReplay, static_cast<std::uint32_t>(own.index), update);
+  sample_uniformly(own.replay.size(), rng, slots);
+  own.replay.gather(slots, batch);
+}
+
+void SacLearner::draw_noise(int shard, int part, std::span<float> noise) const {
+  const auto stream = static_cast<std::uint32_t>(2 * (plan_.shards.first + shard) + part);
+  Rng rng(plan_.seed, RandomPurpose::kPolicyNoise, stream, static_cast<std::uint64_t>(adam_.updates()));
+  for (float& z : noise) z = rng.normal();
+}
+
+float SacLearner::learning_rate() const { return learning_rate_of(setting_, round_, plan_.total_rounds); }
+
 void SacLearner::compute_gradient(int update, int shard) {
   for (int part = 0; part < gradient_parts(); ++part) compute_gradient_part(update, shard, part);
 }
@@ -103,12 +123,8 @@ void SacLearner::compute_gradient(int update, int shard) {
 void SacLearner::compute_gradient_part(int /*update*/, int shard, int part) {
   Shard& own = *shards_[static_cast<std::size_t>(shard)];
   Part& work = own.parts[static_cast<std::size_t>(part)];
-  const auto update = static_cast<std::uint64_t>(adam_.updates());
-  Rng of_batch(plan_.seed, RandomPurpose::kReplay, static_cast<std::uint32_t>(own.index), update);
-  sample_uniformly(own.replay.size(), of_batch, work.slots);
-  own.replay.gather(work.slots, work.batch);
-  Rng of_noise(plan_.seed, RandomPurpose::kPolicyNoise, static_cast<std::uint32_t>(2 * own.index + part), update);
-  for (float& z : work.noise) z = of_noise.normal();
+  draw_batch(shard, work.slots, work.batch);
+  draw_noise(shard, part, work.noise);
   const float* theta = storage_.parameters.data();
   const SacTerms terms =
       part == 0 ? work.loss.policy(theta, work.batch, work.noise.data(), gradient(shard))
@@ -118,7 +134,7 @@ void SacLearner::compute_gradient_part(int /*update*/, int shard, int part) {
 }
 
 void SacLearner::apply_gradient(ParameterRange range, std::span<const float> gradient, double /*gradient_square_sum*/) {
-  adam_.step(range, storage_.parameters, gradient, 1.0F, learning_rate_of(setting_, round_, plan_.total_rounds));
+  adam_.step(range, storage_.parameters, gradient, 1.0F, learning_rate());
 }
 
 void SacLearner::finish_update() {

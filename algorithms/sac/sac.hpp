@@ -15,11 +15,14 @@
 #include <vector>
 
 #include "algorithms/optimisers/adam.hpp"
+#include "algorithms/replay/transition.hpp"
 #include "algorithms/sac/sac_setting.hpp"
 #include "core/learner.hpp"
 #include "core/policies/network_layout.hpp"
 
 namespace prl {
+
+inline constexpr AdamSetting kSacAdam{.epsilon = 1e-8F};
 
 class SacLearner final : public Learner {
  public:
@@ -47,6 +50,14 @@ class SacLearner final : public Learner {
 
   // The target networks, laid out like the parameters. Only the critics' part is updated.
   std::span<const float> target_parameters() const { return targets_.span(); }
+  std::span<float> target_parameters() { return targets_.span(); }
+  Adam& optimiser() { return adam_; }
+  float learning_rate() const;
+
+  // The next update's transitions of a local shard, which has rows_of() it, and the noise of one part's actions.
+  int rows_of(int shard) const;
+  void draw_batch(int shard, std::span<int> slots, TransitionColumns& batch) const;
+  void draw_noise(int shard, int part, std::span<float> noise) const;
 
  private:
   struct Part;
