@@ -33,12 +33,14 @@ add_library(prl_torch_library SHARED
   tensor/tensor_actor_critic.cpp
   tensor/tensor_device.cpp
   tensor/tensor_image_kernel.cpp
+  tensor/tensor_mlp.cpp
   tensor/tensor_network.cpp
   tensor/tensor_optimiser.cpp
   tensor/tensor_policy.cpp
   tensor/tensor_ppo.cpp
   tensor/tensor_returns.cpp
   tensor/tensor_rule.cpp
+  tensor/tensor_sac.cpp
   tensor/torch_entry.cpp)
 target_precompile_headers(prl_torch_library PRIVATE <torch/torch.h>)
 # Each file would instantiate LibTorch's templates again, which takes longer than its own code.

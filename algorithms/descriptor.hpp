@@ -31,7 +31,7 @@ struct Capabilities {
   std::string_view why_not_gpu_rollouts = {};
   // Why the setting needs learners that synchronise their parameters; empty if it does not.
   std::string_view needs_synchronisation = {};
-  std::string_view why_not_on_tensors = "only ppo, a2c and vtrace have a learner on GPU tensors";
+  std::string_view why_not_on_tensors = "only ppo, a2c and vtrace learn from rollouts that stay on the GPU";
   std::string_view why_not_sde = "its loss has no state-dependent deviations";
   bool multi_agent = false;
   bool images = false;           // the algorithm can train a CNN
@@ -44,6 +44,8 @@ struct Capabilities {
   std::string_view why_not_value = {};
   // Training a user's PyTorch module.
   std::string_view why_not_module = "it works on the layers of prl's own networks";
+  // Learning with --device cuda.
+  std::string_view why_not_device = {};
 };
 
 // What one learner gets in a round.

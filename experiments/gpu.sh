@@ -12,7 +12,7 @@
 #   GPU_KERNELS=host  the CPU takes the device's place, which only tries the script
 #   GPU_PROFILE=NAME  the study's profile [default]
 #   PRL_PROGRAM=FILE  the program that runs the study; empty leaves the study out [build/prl]
-#   PYTHON=PROGRAM    if it has a torch for CUDA, LibTorch's learner is timed too [python3, then that of .venv]
+#   PYTHON=PROGRAM    if it has a torch for CUDA, LibTorch's learners are checked and timed too [python3, then that of .venv]
 #   CUDACXX, CXX, CMAKE_ARGS, JOBS   as for make
 #
 # It needs nvcc 12, GCC 11, CMake 3.25, Ninja or make, and python3, but no other package of the suite. Without a device

@@ -42,9 +42,6 @@ void check_worlds(const RuleSetting& setting, const RoundShape& round) {
 
 template <typename Setting>
 void fit_network(const RuleSetting& setting, NetworkSpec& network) {
-  if (std::get<Setting>(setting).ppo.backpropagation != Backpropagation::kFlat) {
-    throw std::invalid_argument("multi-agent PPO needs --backpropagation flat");
-  }
   if (std::get<Setting>(setting).ppo.lag_correction != LagCorrection::kNone) {
     throw std::invalid_argument(
         "multi-agent PPO always takes its values from the present critic, and has no decoupled loss: omit "
@@ -63,7 +60,7 @@ Descriptor describe_as(std::string_view name, const Setting& setting) {
           .normalises = true,
           .needs = {.cut_observations = true},
           .capabilities = {.why_not_gpu_rollouts = "the kernel has no multi-agent worlds",
-                           .why_not_sde = "",
+                           .why_not_sde = why_not_sde(setting.ppo.backpropagation),
                            .multi_agent = true,
                            .splits_networks = true,
                            .minibatch = setting.ppo.minibatch}};

@@ -10,6 +10,12 @@
 namespace prl {
 namespace {
 
+// The values of one agent's trajectory are too few to be worth a trip to the GPU.
+NetworkLayout on_cpu(NetworkLayout layout) {
+  layout.spec.device = Device::kCpu;
+  return layout;
+}
+
 // Splits a segment of multi-agent worlds into one trajectory per agent, and passes that to the wrapped learner.
 class AgentTrajectories final : public ForwardingLearner {
  public:
@@ -20,7 +26,7 @@ class AgentTrajectories final : public ForwardingLearner {
         unfolded_{plan.steps, spec_.sample_size(), spec_.action_size()},
         blocks_(unfolded_.block_bytes() *
                 area(plan.environments / plan.shards.total * plan.shards.count, spec_.agents)),
-        network_(make_network(Backpropagation::kFlat, layout, plan.steps)),
+        network_(make_network(Backpropagation::kFlat, on_cpu(layout), plan.steps)),
         heads_(area(plan.steps, spec_.head_size)),
         cut_samples_(area(plan.steps, spec_.sample_size())),
         cut_values_(area(plan.steps, 1)),

@@ -29,7 +29,8 @@ class AgentNetwork final : public DifferentiableNetwork {
 
   void forward_part(int part, const float* parameters, const float* observations, int rows, float* heads,
                     float* values) override {
-    Inputs& own = inputs_[static_cast<std::size_t>(part)];
+    // A network of one part takes the critic's inputs, which begin with the policy's.
+    Inputs& own = parts() == 1 ? inputs_.back() : inputs_[static_cast<std::size_t>(part)];
     for (int r = 0; r < rows; ++r)
       std::copy_n(observations + area(r, spec_.sample_size()), own.width, own.rows.data() + area(r, own.width));
     const float* inputs =

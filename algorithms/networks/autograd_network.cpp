@@ -33,7 +33,9 @@ void AutogradNetwork::forward_part(int /*part*/, const float* parameters, const 
   Graph& graph = *graph_;
   NetworkDevice::run([&] {
     graph.network.emplace(graph.layout, graph.device.load(parameters), graph.device.device());
-    graph.outputs = graph.network->forward(graph.network->inputs(observations, rows), graph.sequences);
+    const torch::Tensor on_host = view_of(observations, {rows, graph.layout.spec.value_inputs()});
+    const torch::Tensor on_device = moved_to(CopyPurpose::kTrajectories, on_host, graph.device.device());
+    graph.outputs = graph.network->forward(graph.network->inputs(on_device), graph.sequences);
     copy_out(CopyPurpose::kTrajectories, graph.outputs.heads, heads);
     copy_out(CopyPurpose::kTrajectories, graph.outputs.values, values);
   });

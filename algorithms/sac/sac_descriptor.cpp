@@ -3,11 +3,19 @@
 #include <string>
 
 #include "algorithms/descriptor.hpp"
+#include "algorithms/sac/device_sac.hpp"
 #include "algorithms/sac/sac.hpp"
 #include "algorithms/sac/sac_presets.hpp"
 
 namespace prl {
 namespace {
+
+std::unique_ptr<Learner> construct(const RuleSetting& setting, const NetworkLayout& layout, const LearnerPlan& plan,
+                                   LearnerStorage storage) {
+  const auto& sac = std::get<SacSetting>(setting);
+  if (layout.spec.device != Device::kCpu) return make_autograd_sac(layout, sac, plan, std::move(storage));
+  return std::make_unique<SacLearner>(layout, sac, plan, std::move(storage));
+}
 
 void check_replay(const RuleSetting& setting, const RoundShape& round) {
   const auto& sac = std::get<SacSetting>(setting);
@@ -64,7 +72,7 @@ Descriptor describe(const SacSetting& setting) {
   return {
       .name = "sac",
       .presets = sac_presets,
-      .make_learner = construct_learner<SacLearner, SacSetting>,
+      .make_learner = construct,
       .check_round = check_replay,
       .divide = divide,
       .fit_network = fit_network,

@@ -30,11 +30,11 @@ inline void use_this_thread_alone() {
 class NetworkDevice {
  public:
   explicit NetworkDevice(const NetworkLayout& layout)
-      : kind_(layout.spec.device), count_(static_cast<std::int64_t>(layout.parameter_count)) {}
+      : kind_(layout.spec.device), count_(static_cast<std::int64_t>(layout.acting_count)) {}
 
   torch::Device device() const { return kind_ == Device::kCuda ? torch_gpu_device() : torch::kCPU; }
 
-  // Returns the device's copy of `parameters`. With `unchanged`, an existing copy is reused.
+  // Returns the device's copy of `parameters`, without any critics Q(s, a). With `unchanged`, an existing copy is reused.
   const float* load(const float* parameters, bool unchanged = false) {
     if (kind_ == Device::kCpu) return parameters;
     if (unchanged && copy_.defined()) return copy_.const_data_ptr<float>();

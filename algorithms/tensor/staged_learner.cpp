@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "algorithms/normalisation/learner_wrappers.hpp"
+#include "algorithms/sac/device_sac.hpp"
 #include "algorithms/tensor/staged_rollouts.hpp"
 #include "algorithms/tensor/torch_library.hpp"
 #include "core/accounting/update_parts.hpp"
@@ -78,6 +79,7 @@ class StagedLearner final : public Learner {
 }  // namespace
 
 std::string_view why_not_staged(const RuleSetting& setting, const NetworkSpec& network) {
+  if (std::holds_alternative<SacSetting>(setting)) return "";
   if (const std::string_view reason = why_not_on_tensors(setting); !reason.empty()) return reason;
   if (network.module != nullptr) return "the network is a module in an interpreter of its own";
   if (network.recurrent) return "the learner on tensors has no LSTM";
@@ -90,7 +92,9 @@ std::string_view why_not_staged(const RuleSetting& setting, const NetworkSpec& n
 
 std::unique_ptr<Learner> make_staged_learner(const RuleSetting& setting, const NetworkLayout& layout,
                                              const LearnerPlan& plan, LearnerStorage storage) {
-  auto learner = std::make_unique<StagedLearner>(setting, layout, plan, std::move(storage));
+  const auto* const sac = std::get_if<SacSetting>(&setting);
+  auto learner = sac != nullptr ? make_resident_sac(layout, *sac, plan, std::move(storage))
+                                : std::make_unique<StagedLearner>(setting, layout, plan, std::move(storage));
   return with_wrappers(std::move(learner), setting, layout, plan, nullptr);
 }
 

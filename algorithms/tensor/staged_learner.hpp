@@ -3,6 +3,8 @@
 // A round's rollouts go to the device once (staged_rollouts.hpp). The loss and the optimiser stay there, and the weights
 // come back with the last update. No gradient reaches the host, so only a learner that has all samples to itself can
 // work in this way. Its checkpoints are those of the CPU's learners.
+//
+// SAC learns from a replay, so it sends batches in place of rollouts (algorithms/sac/device_sac.hpp).
 #pragma once
 
 #include <memory>

@@ -31,7 +31,9 @@ class TensorImageKernel final : public ImageKernel {
     NetworkDevice::run([&] {
       const torch::NoGradGuard no_gradients;
       const TensorNetwork network(layout_, device_.load(parameters, unchanged), device_.device());
-      const TensorNetwork::Outputs outputs = network.forward(network.inputs(images, rows));
+      const torch::Tensor inputs = network.inputs(images, rows);
+      if (values == nullptr) return copy_out(CopyPurpose::kTrajectories, network.heads(inputs), heads);
+      const TensorNetwork::Outputs outputs = network.forward(inputs);
       copy_out(CopyPurpose::kTrajectories, outputs.heads, heads);
       copy_out(CopyPurpose::kTrajectories, outputs.values, values);
     });

@@ -148,7 +148,10 @@ TensorNetwork::Outputs TensorNetwork::forward(const torch::Tensor& observations,
   std::vector<torch::Tensor> features;
   std::vector<torch::Tensor> states;
   for (std::size_t stack = 0; stack < layout_->stacks.size(); ++stack) {
-    features.push_back(run_layers(layout_->stacks[stack], observations));
+    // The policy of a centralised critic sees only the agent's own observation, which comes first.
+    const bool own_only = layout_->spec.central_critic && stack == 0;
+    const torch::Tensor seen = own_only ? observations.narrow(1, 0, layout_->spec.observation_size) : observations;
+    features.push_back(run_layers(layout_->stacks[stack], seen));
     if (sequences == nullptr) continue;
     states.push_back(run_core(stack, features.back(), *sequences));
     features.back() = states.back().narrow(1, 0, layout_->cores[stack].width());
@@ -156,6 +159,10 @@ TensorNetwork::Outputs TensorNetwork::forward(const torch::Tensor& observations,
   return {apply(policy_head(), run_layers(layout_->branches[0], features.front())),
           apply(value_head(), run_layers(layout_->branches[1], features.back())),
           states.empty() ? torch::Tensor() : torch::cat(states, 1).detach()};
+}
+
+torch::Tensor TensorNetwork::heads(const torch::Tensor& observations) const {
+  return apply(policy_head(), run_layers(layout_->branches[0], run_layers(layout_->stacks.front(), observations)));
 }
 
 torch::Tensor TensorNetwork::values(const torch::Tensor& observations) const {

@@ -49,8 +49,10 @@ class TensorNetwork {
   // The same for rows that are on the device.
   torch::Tensor inputs(const torch::Tensor& observations) const;
 
-  // A recurrent network needs the rows' sequences.
+  // A recurrent network needs the rows' sequences. With a centralised critic, a row has all agents' observations.
   Outputs forward(const torch::Tensor& observations, const Sequences* sequences = nullptr) const;
+  // The heads alone, of a network that is not recurrent.
+  torch::Tensor heads(const torch::Tensor& observations) const;
   // The values alone.
   torch::Tensor values(const torch::Tensor& observations) const;
 

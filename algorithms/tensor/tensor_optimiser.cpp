@@ -17,12 +17,15 @@ TensorOptimiser::TensorOptimiser(const torch::Tensor& parameters, const Optimise
       second_moment_(torch::zeros_like(parameters)) {}
 
 void TensorOptimiser::step(const torch::Tensor& gradient) {
+  step(gradient, setting_.anneal_learning_rate ? annealed(setting_.learning_rate) : setting_.learning_rate);
+}
+
+void TensorOptimiser::step(const torch::Tensor& gradient, float learning_rate) {
   const torch::NoGradGuard no_gradient;
   torch::Tensor clipped = gradient;
   if (setting_.max_gradient_norm > 0.0F) {
     clipped = gradient * (static_cast<double>(setting_.max_gradient_norm) / (gradient.norm() + 1e-6)).clamp_max(1.0);
   }
-  const float learning_rate = setting_.anneal_learning_rate ? annealed(setting_.learning_rate) : setting_.learning_rate;
   ++updates_;
   if (setting_.kind == OptimiserKind::kAdam) {
     step_adam(clipped, static_cast<double>(learning_rate));

@@ -17,6 +17,8 @@ class TensorOptimiser {
   TensorOptimiser(const torch::Tensor& parameters, const OptimiserSetting& setting, long total_rounds);
 
   void step(const torch::Tensor& gradient);
+  // For a caller that anneals the learning rate itself.
+  void step(const torch::Tensor& gradient, float learning_rate);
   void finish_round() { ++rounds_; }
   long rounds() const { return rounds_; }
 

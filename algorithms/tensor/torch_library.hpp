@@ -7,6 +7,7 @@
 #include "algorithms/registry.hpp"
 #include "algorithms/tensor/staged_rollouts.hpp"
 #include "algorithms/tensor/tensor_learner.hpp"
+#include "algorithms/tensor/tensor_sac.hpp"
 #include "algorithms/tensor/torch_gpu.hpp"
 #include "core/accounting/device_copies.hpp"
 #include "core/policies/network_layout.hpp"
@@ -26,6 +27,8 @@ struct TorchLibrary {
   std::unique_ptr<StagedRollouts> (*make_staged_rollouts)(const NetworkLayout& layout, const LearnerPlan& plan);
   // The library cannot link the program's accounts, so it is told where to report its copies.
   void (*set_copy_listener)(CopyListener listener);
+  // As make_tensor_sac().
+  std::unique_ptr<TensorSac> (*make_tensor_sac)(const NetworkLayout& layout, const SacSetting& setting, int rows);
 };
 
 // Loads the library, at the first call. Throws std::runtime_error, one line, where that fails.

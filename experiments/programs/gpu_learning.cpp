@@ -1,5 +1,5 @@
 // LibTorch's learner on the kernels' memory (algorithms/tensor/), checked and timed: gpu_learning [host]. With `host` the
-// processor takes the device's place.
+// processor takes the device's place. It also checks the learners of --device cuda (experiments/gpu/learner_rows.hpp).
 //
 // Prints a document like gpu_kernels'; seconds are of the wall's clock, from the launch that collects a round to the last
 // step of the optimiser, since most of them are the host's, which launches a hundred small kernels an update. Exit status 1
@@ -13,6 +13,7 @@
 
 #include "algorithms/tensor/tensor_learner.hpp"
 #include "device/platform/cuda_device.hpp"
+#include "experiments/gpu/learner_rows.hpp"
 #include "experiments/gpu/place.hpp"
 #include "experiments/gpu/report.hpp"
 #include "experiments/gpu/solving_time.hpp"
@@ -104,6 +105,7 @@ void time_ppo(const Place& place, Report& report) {
 int check_and_time(const Place& place) {
   Report report;
   check_rules(place, report);
+  prl::gpu::check_learners(place, report);
   time_ppo(place, report);
   return report.print("{}") ? 0 : 1;
 }

@@ -6,6 +6,7 @@
 #include <set>
 #include <string_view>
 
+#include "algorithms/descriptor.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/platform/cuda_driver.hpp"
 #include "envs/mujoco/tasks.hpp"
@@ -279,6 +280,10 @@ void print_matrix() {
       return find_cell(std::string(algorithm), {collect, row.inference, row.agreement, row.schedule}).available;
     });
   }
+  print_row("--device cuda", rule_names(), [](std::string_view algorithm, CollectMode collect) {
+    if (!descriptor_of(default_setting(algorithm)).capabilities.why_not_device.empty()) return false;
+    return collect != CollectMode::kGpu && find_cell(std::string(algorithm), {.collect = collect}).available;
+  });
   fmt::print("\n  {:<17} {}\n", "", fmt::join(tabular_rule_names(), " "));
   std::map<TableAgreement, std::set<std::pair<std::string, CollectMode>>> tabular;
   for (const TabularCell& cell : all_tabular_cells()) {
@@ -290,8 +295,9 @@ void print_matrix() {
     });
   }
   fmt::print(
-      "  Rows are values of --agreement and --schedule, or --inference learner.\n  prl list --reasons says why a "
-      "combination is unavailable.\n");
+      "  Rows are values of --agreement and --schedule, or --inference learner.\n  With --device cuda, the learner is "
+      "on "
+      "a GPU.\n  prl list --reasons says why a combination is unavailable.\n");
 }
 
 void print_cells() {

@@ -49,10 +49,9 @@ void validate_environment(const RunConfiguration& c) {
   require(!info.image || !c.network.sde,
           "a convolutional network has no state-dependent exploration: give --sde false");
   if (c.network.device != Device::kCpu) {
-    // The algorithms that have a CNN are those whose network can be LibTorch's.
-    require(descriptor_of(c.rule).capabilities.images,
-            fmt::format("--device cuda is for ppo, a2c, vtrace and dqn, and {} learns only on the CPU: omit it",
-                        c.algorithm()));
+    const std::string_view obstacle = descriptor_of(c.rule).capabilities.why_not_device;
+    require(obstacle.empty(),
+            fmt::format("{} learns only on the CPU, because {}: omit --device cuda", c.algorithm(), obstacle));
     require(!c.network.sde, "--device cuda has no state-dependent exploration: give --sde false");
     require(!mode.forks_workers || mode.central_learner,
             "--device cuda: learners in forked processes cannot use CUDA; give --collect threads or mpi");

@@ -106,7 +106,7 @@ LearnerChoice learner_of_gpu_rollouts(const RunConfiguration& c) {
 LearnerChoice learner_on_device(const RunConfiguration& c) {
   const std::string_view obstacle = why_only_the_network(c);
   if (!obstacle.empty()) return {"autograd", std::string(obstacle)};
-  return {"tensors", "one learner has whole rollouts, so the loss and the optimiser can stay on the GPU"};
+  return {"tensors", "one learner has all samples, so the loss and the optimiser can stay on the GPU"};
 }
 
 }  // namespace prl

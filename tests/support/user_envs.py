@@ -81,6 +81,20 @@ class Echo(gymnasium.Env):
         return self.shown, np.sum(action == self.shown), True, False, {}
 
 
+class Aim(gymnasium.Env):
+    """One step, which costs the squared distance between the action and the observation."""
+
+    observation_space = action_space = spaces.Box(-1, 1, (1,))
+
+    def reset(self, *, seed=None, options=None):
+        super().reset(seed=seed)
+        self.shown = self.np_random.uniform(-1, 1, 1).astype(np.float32)
+        return self.shown, {}
+
+    def step(self, action):
+        return self.shown, -float(np.sum((action - self.shown) ** 2)), True, False, {}
+
+
 class Witness(Noise):
     """Leaves its arguments, and a line for each instance made and closed, in the working folder."""
 

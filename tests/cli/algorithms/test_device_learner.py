@@ -1,10 +1,14 @@
 """LibTorch's learners on the stand-in for a GPU, against the CPU's learners."""
 
+import json
+import subprocess
+from itertools import islice
+
 import numpy as np
 import pytest
 from program import ENVIRONMENTS, ROOT, ROUND_STEPS, counted, expect_usage_error, read_json, run, train
 from record_schema import faults_of
-from stand_in import STAND_IN, logged_copies, train_on_stand_in
+from stand_in import FOLDER, STAND_IN, logged_copies, train_on_stand_in
 
 # An update moves most weights by about the learning rate, which is ten times the tolerance.
 RUN = "--rounds 3 --learning-rate 0.001"
@@ -15,6 +19,12 @@ ANNEALED = "--anneal-learning-rate true --anneal-clip true"
 # Pendulum's episodes are truncated after 200 steps.
 TRUNCATED = "--env Pendulum-v1 --envs 2 --steps-per-round 500"
 PROCESSES = "--collect processes --workers 2"
+SAC = "--algorithm sac --env Pendulum-v1"
+REINFORCE = "--algorithm reinforce --env CartPole-v1"
+SPREAD = "--env simple_spread_v4 --minibatch 256"
+AIM = f"--env py:{ROOT}/tests/support/user_envs.py:Aim"
+REWARD_TO_GO = "--returns reward-to-go --gamma 0.99 --normalise-advantages true"
+LEAVERS = f"--env py:{ROOT}/tests/support/user_worlds.py:Leavers"
 
 
 def parameters(path):
@@ -48,8 +58,20 @@ def assert_same_learning(folder, record, expected):
         ("--env CartPole-v1 --algorithm vtrace --recurrent lstm --steps-per-round 64", "autograd"),
         ("--env Pendulum-v1 --collect mpi --workers 2 --agreement all-reduce", "autograd"),
         ("--env Pendulum-v1 --collect threads --workers 2 --agreement gossip", "autograd"),
+        (f"{REINFORCE} {PROCESSES}", "autograd"),
+        (f"--algorithm reinforce --env Pendulum-v1 --baseline true {NORMALISED}", "autograd"),
+        (f"{SAC} {NORMALISED} --anneal-learning-rate true --learning-starts 300 --value-hidden 8", "tensors"),
+        (f"{SAC} {PROCESSES} --inference learner --learn-temperature false --activation tanh", "tensors"),
+        (f"{SAC} --collect threads --schedule async --publish-weights false", "tensors"),
+        (f"{SAC} {NORMALISED} --shards 3 --learner-threads 3", "autograd"),
+        (f"{SAC} --collect mpi --workers 2 --agreement all-reduce", "autograd"),
+        (f"{SAC} --collect threads --workers 2 --agreement gossip", "autograd"),
+        (f"--algorithm ippo {SPREAD} --trunk shared", "autograd"),
+        (f"--algorithm mappo {SPREAD} {PROCESSES} --inference learner", "autograd"),
+        # Most of these agents have left, so some minibatches are empty.
+        (f"--algorithm mappo {LEAVERS} --env-arg length=50 --minibatch 16 --shards 8", "autograd"),
     ],
-    ids=range(12),
+    ids=range(23),
 )
 def test_device_cuda_learns_what_the_cpu_learns(tmp_path, options, learner):
     expected = train(tmp_path, options, RUN, "--save-policy cpu")
@@ -99,6 +121,69 @@ def test_a_round_crosses_once_and_the_record_says_what_it_cost(tmp_path):
     assert gpu["peak_memory_bytes"] > round_bytes + 4 * weight_bytes
 
 
+def test_sac_sends_only_its_batches_between_updates(tmp_path):
+    record = train_on_stand_in(tmp_path, SAC, "--device cuda --rounds 4 --warmup-rounds 1", PRL_STAND_IN_LOG="log")
+    copies = logged_copies(tmp_path / "log")
+    # A row has two observations of three values, an action, two samples of noise, a reward and a discount.
+    batch_bytes = 32 * 4 * (2 * 3 + 3 + 2)
+    parameter_bytes = 4 * record["counts"]["parameters"]
+    updates = [int(0.1 * rounds * ROUND_STEPS) for rounds in (1, 5)]
+    assert [copy.size for copy in copies if copy.direction == "from-pinned"] == [batch_bytes] * updates[1]
+    assert counted(record, "trajectories") == ((updates[1] - updates[0]) * batch_bytes, updates[1] - updates[0])
+    # The parameters, the targets and Adam's two moments go to the device once. The parameters come back every round.
+    assert [copy.size for copy in copies if copy.direction == "from-pageable"] == [parameter_bytes] * 4
+    assert [copy.size for copy in copies if copy.direction == "to-host" and copy.size > 12] == [parameter_bytes] * 5
+    assert counted(record, "weights") == (4 * parameter_bytes, 4)
+    assert counted(record, "gradients") == (0, 0)
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        REINFORCE,
+        f"--algorithm ippo {SPREAD}",
+        f"--algorithm mappo {SPREAD}",
+        f"{SAC} --shards 2",
+    ],
+)
+def test_every_copy_of_weights_samples_and_gradients_is_counted(tmp_path, options):
+    record = train_on_stand_in(tmp_path, options, "--device cuda --rounds 1", PRL_STAND_IN_LOG="log")
+    # SAC's diagnostics are three floats, which no learner counts.
+    sizes = [copy.size for copy in logged_copies(tmp_path / "log") if not ("sac" in options and copy.size == 12)]
+    counts = [counted(record, purpose) for purpose in record["communication"]]
+    assert tuple(map(sum, zip(*counts, strict=True))) == (sum(sizes), len(sizes))
+    assert all(counted(record, purpose)[0] > 0 for purpose in ("weights", "trajectories", "gradients"))
+
+
+@pytest.mark.parametrize(
+    ("options", "least_return"),
+    [
+        # Random actions get about 22 in CartPole, -0.67 in Aim and 0.67 in Leavers.
+        (f"{REINFORCE} --hidden 16 --rounds 40 --learning-rate 0.02 {REWARD_TO_GO} --episodes 16 --envs 16", 100),
+        (f"--algorithm sac {AIM} --preset fast --learning-starts 128 --steps 384 --temperature 0.02", -0.05),
+        (f"--algorithm ippo {LEAVERS} --hidden 16 --envs 8 --steps-per-round 256 --steps 2048 --minibatch 64", 1.9),
+        (f"--algorithm mappo {LEAVERS} --hidden 16 --envs 8 --steps-per-round 256 --steps 2048 --minibatch 64", 1.9),
+    ],
+    ids=range(4),
+)
+def test_a_small_task_is_learned_on_the_device(tmp_path, options, least_return):
+    words = f"train {options} --device cuda --final-episodes 20 --progress none --record run.json".split()
+    outcome = run(words, tmp_path, program=STAND_IN)
+    assert outcome.status == 0, outcome.errors
+    assert read_json(tmp_path / "run.json")["final_evaluation"]["mean"] > least_return
+
+
+def test_the_first_run_on_a_gpu_checks_the_learners():
+    wanted = {f"check/{algorithm}_learner_64x64" for algorithm in ("reinforce", "sac", "ippo", "mappo")}
+    with subprocess.Popen([FOLDER / "gpu_learning"], stderr=subprocess.PIPE, text=True) as child:
+        # The later rows have a GPU's sizes, which would take the CPU hours.
+        rows = (json.loads(line) for line in child.stderr if "_learner_" in line)
+        checks = list(islice(rows, len(wanted)))
+        child.kill()
+    assert {row["name"] for row in checks} == wanted
+    assert all(not row["error_occurred"] and row["difference"] > 0 for row in checks)
+
+
 def test_every_copy_of_the_autograd_learner_is_counted(tmp_path):
     record = train_on_stand_in(tmp_path, "--algorithm dqn --device cuda --rounds 1", PRL_STAND_IN_LOG="log")
     sizes = [copy.size for copy in logged_copies(tmp_path / "log")]
@@ -113,8 +198,19 @@ def test_a_backward_pass_runs_in_a_thread_with_a_cuda_context(tmp_path):
     assert outcome.status == 0 and "CUDA context" not in outcome.errors
 
 
-@pytest.mark.parametrize("options", [f"{NORMALISED} {ANNEALED}", "--algorithm a2c --anneal-learning-rate true"])
-def test_a_checkpoint_goes_on_with_either_device(tmp_path, options):
+@pytest.mark.parametrize(
+    ("options", "learner"),
+    [
+        (f"{NORMALISED} {ANNEALED}", "tensors"),
+        ("--algorithm a2c --anneal-learning-rate true", "tensors"),
+        (f"{SAC} {NORMALISED} --anneal-learning-rate true --tau 0.1", "tensors"),
+        (REINFORCE, "autograd"),
+        (f"--algorithm ippo {SPREAD}", "autograd"),
+        (f"--algorithm mappo {SPREAD}", "autograd"),
+    ],
+    ids=range(6),
+)
+def test_a_checkpoint_goes_on_with_either_device(tmp_path, options, learner):
     def resume(*more):
         outcome = run(["train", "--resume", "saved", "--record", "resumed.json", *more], tmp_path, program=STAND_IN)
         assert outcome.status == 0, outcome.errors
@@ -126,7 +222,7 @@ def test_a_checkpoint_goes_on_with_either_device(tmp_path, options):
     assert "gpu" not in resume("--device", "cpu", "--save-policy", "gpu")
     assert parameters(tmp_path / "gpu") == pytest.approx(parameters(tmp_path / "cpu"), abs=TOLERANCE, rel=TOLERANCE)
     train(tmp_path, options, RUN, "--checkpoint saved --stop-after 1")
-    assert resume("--device", "cuda", "--save-policy", "gpu")["gpu"]["learner"] == "tensors"
+    assert resume("--device", "cuda", "--save-policy", "gpu")["gpu"]["learner"] == learner
     assert parameters(tmp_path / "gpu") == pytest.approx(parameters(tmp_path / "cpu"), abs=TOLERANCE, rel=TOLERANCE)
 
 

@@ -97,7 +97,7 @@ def test_advice_is_given_for_images(monkeypatch):
         (f"{NOISE} --device cuda --collect processes --workers 2 --agreement all-reduce", "forked"),
         (f"{NOISE} --backpropagation flat --device cuda", "convolutions"),
         (f"{NOISE} --collect mpi --workers 2 --steps-per-round 800000", "MPI message"),
-        ("--device cuda --algorithm sac", "only on the CPU"),
+        ("--device cuda --algorithm trpo", "only on the CPU"),
     ],
     ids=range(11),
 )

@@ -134,6 +134,16 @@ def test_people_see_the_same(tmp_path: Path) -> None:
         assert named["name"] in text
 
 
+def test_the_matrix_shows_which_algorithms_take_device_cuda(tmp_path: Path) -> None:
+    row = next(line for line in run(["list"], tmp_path).output.splitlines() if line.startswith("  --device cuda "))
+    algorithms = dict.fromkeys(cell["algorithm"] for cell in LIST["cells"])
+    for algorithm, initials in zip(algorithms, row.split()[2:], strict=True):
+        environment = "Pendulum-v1" if algorithm == "sac" else "CartPole-v1"
+        words = f"train --algorithm {algorithm} --env {environment} --device cuda --rounds 1"
+        # Without a GPU, a run that is not refused as a usage error ends with status 1.
+        assert (run(words.split(), tmp_path).status != 2) == initials.startswith("stpm"), algorithm
+
+
 def test_the_compact_matrix_agrees_with_the_json(tmp_path: Path) -> None:
     row = next(line for line in run(["list"], tmp_path).output.splitlines() if line.startswith("  async "))
     initials: dict[str, str] = {}

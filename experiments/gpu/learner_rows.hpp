@@ -1,0 +1,13 @@
+// Checks of the learners of --device cuda against the CPU's.
+#pragma once
+
+#include "experiments/gpu/place.hpp"
+#include "experiments/gpu/report.hpp"
+
+namespace prl::gpu {
+
+// Adds check/ALGORITHM_learner_64x64 for REINFORCE, SAC, IPPO and MAPPO. Both learners get the same round of
+// random numbers, and must change the same parameters alike, to within a hundredth of the change.
+void check_learners(const Place& place, Report& report);
+
+}  // namespace prl::gpu
