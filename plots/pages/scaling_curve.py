@@ -19,10 +19,15 @@ from prl.modes import MODES
 
 _Curve = dict[int, Measured]  # by the number of workers, with the learner of a pipeline that fits the cores
 _PREFIX = f"{GRID_STUDY}.{CURVE_GROUP}-"
+_AUTO = "auto"
 _METHOD = (
     "The problem is the same for every count, and one worker is the serial run. The pipeline's learner counts as one "
     "of its workers. The best count is the smallest whose speedup no other count's whole interval exceeds. "
     "These speedups are in steps/s, and a pipeline's stale weights may cost steps."
+)
+_AUTO_METHOD = (
+    "`--workers auto` stands at the most threads that it could choose. Its few timed rounds include its trials of "
+    "fewer threads."
 )
 
 
@@ -34,7 +39,17 @@ def _curves(records: RecordSet) -> dict[str, _Curve]:
         mode, _, count = cell.removeprefix(_PREFIX).rpartition("-")
         if mode in labels and (speedup := Estimates(records).of(f"{GRID_STUDY}.speedup", cell)):
             curves[labels[mode]][int(count)] = speedup
+    curves[_AUTO] = _auto_point(records)
     return {label: dict(sorted(curve.items())) for label, curve in curves.items() if curve}
+
+
+def _auto_point(records: RecordSet) -> _Curve:
+    """The speedup of --workers auto by the most threads that it could choose. It is empty if that was not timed."""
+    cell = f"{_PREFIX}{_AUTO}"
+    runs = list(records.runs.get(cell, {}).values())
+    if not runs or not (speedup := Estimates(records).of(f"{GRID_STUDY}.speedup", cell)):
+        return {}
+    return {runs[0]["configuration"]["workers"]: speedup}
 
 
 def best_count(curve: _Curve) -> int:
@@ -65,6 +80,8 @@ def curve_answer(records: RecordSet) -> list[Paragraph]:
         best = max(gains, key=lambda label: gains[label].low)
         speed = f"{with_interval(gains[best])} times the serial steps/s"
         text = f"The best synchronous count is **{counts[best]} workers** ({best}), at {speed}."
+    for speedup in curves.get(_AUTO, {}).values():
+        text += f" `--workers auto` has a speedup of {with_interval(speedup)}."
     return [Paragraph(f"**{literal(_problem(records))}:** {text}")]
 
 
@@ -74,7 +91,10 @@ def _figure(curves: dict[str, _Curve], counts: list[int], title: str) -> Figure:
         axes.plot([1, *counts], [1, *counts], ":", color=BLACK, label="ideal")
         for (label, curve), colour, marker in zip(curves.items(), cycle(PALETTE), cycle("os^D"), strict=False):
             values = [speedup.value for speedup in curve.values()]
-            axes.plot([1, *curve], [1, *values], marker=marker, color=colour, label=label)
+            if label == _AUTO:
+                axes.plot(list(curve), values, "*", markersize=12, color=colour, label=label)
+            else:
+                axes.plot([1, *curve], [1, *values], marker=marker, color=colour, label=label)
             for count, speedup in curve.items():
                 axes.plot([count, count], [speedup.low, speedup.high], color=colour, linewidth=1)
         axes.set_xscale("log", base=2)
@@ -97,10 +117,12 @@ def curve_blocks(records: RecordSet) -> list[Block]:
     counts = sorted({count for curve in curves.values() for count in curve})
     rows = []
     for label, curve in curves.items():
-        rows.append(Row((label, str(best_count(curve) or NOTHING), *(_cell(curve.get(count)) for count in counts))))
+        best = 0 if label == _AUTO else best_count(curve)
+        rows.append(Row((label, str(best or NOTHING), *(_cell(curve.get(count)) for count in counts))))
     columns = ("parallel mode", "best count", *(f"{count} workers" for count in counts))
     numeric = frozenset(range(1, len(columns)))
     title = f"{_problem(records)}, at native cost"
     table = Table("scaling_curve", f"Speedup of {literal(title)}", columns, tuple(rows), numeric, numeric - {1})
     table = with_curve_csv_labels(table)
-    return [Heading(2, "How many workers"), _figure(curves, counts, title), table, Paragraph(_METHOD)]
+    method = f"{_METHOD} {_AUTO_METHOD}" if _AUTO in curves else _METHOD
+    return [Heading(2, "How many workers"), _figure(curves, counts, title), table, Paragraph(method)]
