@@ -321,6 +321,9 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
   for (const auto& [round, rounds, threads] : result.thread_changes) {
     json["thread_changes"].push_back(
         {{"round", round}, {"rounds", rounds}, {"collecting", threads.collecting}, {"learning", threads.learning}});
+    // Where steps block, more threads collect than the run began with. Bounds on its speedup must count them.
+    Json& workers = json["configuration"]["workers"];
+    workers = std::max(workers.get<int>(), threads.collecting);
   }
   if (!result.divisions.empty()) json["divisions"] = divisions_json(result);
   if (c.solved_return) json["first_episode_above"] = first_episode_json(*c.solved_return, result.first_episode_above);

@@ -83,6 +83,7 @@ def test_only_steps_that_block_get_more_rollout_threads_than_cores(tmp_path):
     for cost, most in [("wait:25ms", 8), ("busy:10ms", 2)]:
         record = train(tmp_path, BLOCKING, f"--workers auto --step-cost {cost}", environment=TWO_CORES)
         assert max(change["collecting"] for change in record["thread_changes"]) == most
+        assert record["configuration"]["workers"] == most
         assert max(change["learning"] for change in record["thread_changes"]) <= 2
         assert record["parameters_digest"] == serial
         assert faults_of(record, "train") == []
