@@ -2,6 +2,7 @@
 //
 //   ALGORITHM/round/MODE/workers:W                  preset fast, or else the default one; replays learn from the first step
 //   ALGORITHM/round/gpu.../workers:1[/kernels:host]   with 64x64 networks; gpu_kernels is --gpu-learner kernels
+//   ALGORITHM/round/gpu_learner/workers:1[/kernels:host]   the serial row with --device cuda
 //   q-learning|sarsa/round/COLLECT_EXPERIENCE[_AGREEMENT]/workers:W   16,384 updates of FrozenLake-v1's table
 //
 // A row uses CartPole-v1 if it can, else Pendulum-v1 or simple_spread_v4. W goes up to the machine's cores. REINFORCE
@@ -15,6 +16,7 @@
 #include "device/platform/cuda_device.hpp"
 #include "runner/cli/tabular_options.hpp"
 #include "runner/cli/train_options.hpp"
+#include "runner/config/learner_choice.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 #include "runner/tabular/tabular_run.hpp"
 
@@ -47,7 +49,7 @@ void measure(benchmark::State& state, RunConfiguration c) {
       if (c.learns_from_parts()) c.warmup_rounds = (c.workers + 1) / 2;
     }
   }
-  if (c.collect == CollectMode::kGpu && !c.needs_gpu()) state.SetLabel(kHostKernelsLabel);
+  if (c.gpu_kernels == GpuKernels::kHost) state.SetLabel(kHostKernelsLabel);
   time_rounds(state, c);
 }
 
@@ -56,6 +58,10 @@ void register_gpu(const std::string& stem, TrainOptions options) {
     options.base.gpu_kernels = kernels;
     register_workers(
         stem, 1, 0, kernels == GpuKernels::kHost ? "/kernels:host" : "", [options](benchmark::State& state) {
+          const std::string_view refusal =
+              descriptor_of(default_setting(options.algorithm)).capabilities.why_not_device;
+          if (options.base.device == Device::kCuda && !refusal.empty())
+            return skip_as_not_run(state, std::string(refusal));
           // A child process probes the GPU, since the driver starts threads, after which forking is unsafe.
           try {
             measure_in_child(
@@ -63,6 +69,8 @@ void register_gpu(const std::string& stem, TrainOptions options) {
                 [&](RoundMeasurements&) {
                   const CudaDeviceAnswer answer = options.base.needs_gpu() ? find_cuda_device() : CudaDeviceAnswer{};
                   if (options.base.needs_gpu() && !answer.device) throw DeviceError(answer.reason);
+                  if (options.base.device != Device::kCuda || options.base.gpu_kernels == GpuKernels::kHost) return;
+                  if (const std::string obstacle = why_no_torch_gpu(); !obstacle.empty()) throw DeviceError(obstacle);
                 },
                 [](const RoundMeasurements&) {});
           } catch (const std::runtime_error& error) {
@@ -71,6 +79,12 @@ void register_gpu(const std::string& stem, TrainOptions options) {
           measure(state, configure(options));
         });
   }
+}
+
+void register_gpu_learner(std::string_view algorithm) {
+  TrainOptions options = options_of(find_cell(std::string(algorithm), {}), 1);
+  options.base.device = Device::kCuda;
+  register_gpu(options.algorithm + "/round/gpu_learner", options);
 }
 
 void register_cell(const Cell& cell) {
@@ -132,6 +146,7 @@ void register_round_matrix() {
   for (const Cell& cell : all_cells()) {
     if (cell.available) register_cell(cell);
   }
+  for (const std::string_view algorithm : rule_names()) register_gpu_learner(algorithm);
   for (const TabularCell& cell : all_tabular_cells()) {
     if (!cell.available) continue;
     const std::set<int> counts = cell.collect == CollectMode::kSerial ? std::set{1} : worker_counts();

@@ -25,6 +25,7 @@ def test_every_pair_of_prl_list_has_a_row_and_no_other(rows):
     words = {"learner": "remote", "all-reduce": "split", "free-running": "free"}
     plain = ("workers", "none", "lock-step")
     wanted = {("ppo", "gpu_kernels")}
+    wanted |= {(cell["algorithm"], "gpu_learner") for cell in listed["cells"]}
     for cell in listed["cells"] + listed["tabular_cells"]:
         parts = [cell.get(key) for key in ("collect", "experience", "inference", "agreement", "schedule")]
         if cell["available"]:
@@ -58,7 +59,9 @@ def test_a_modules_rows_run_and_say_why_they_do_not_without_pytorch(rows, monkey
         assert was_not_run(row) and "torch" in row["error_message"]
 
 
-@pytest.mark.parametrize("pattern", ["^gpu/q_learning_swept/states:16(/|$)", "^a2c/round/gpu/"])
+@pytest.mark.parametrize(
+    "pattern", ["^gpu/q_learning_swept/states:16(/|$)", "^a2c/round/gpu/", "^sac/round/gpu_learner/"]
+)
 def test_a_gpu_row_runs_on_the_host_and_says_why_it_does_not_on_a_device(rows, pattern):
     device, host = run_launch(select(rows, pattern), ["--benchmark_min_time=0.001"], HANG_SECONDS)["benchmarks"]
     assert was_not_run(device) == bool(missing_gpu()) and not host.get("error_occurred")
