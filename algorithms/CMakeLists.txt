@@ -24,8 +24,9 @@ endif()
 
 # What includes LibTorch's C++ frontend: the network by autograd, and rules on tensors for rollouts that lie in a GPU's
 # memory. It is loaded when first needed (core/process/torch_symbol.hpp), so prl can be built without it. It has its own copy of
-# what it needs from prl_algorithms.
+# what it needs from prl_core and prl_algorithms.
 add_library(prl_torch_library SHARED
+  ../core/process/parallel_pieces.cpp
   networks/autograd_network.cpp
   ppo/minibatch_plan.cpp
   tensor/cuda_libraries.cpp
