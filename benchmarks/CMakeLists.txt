@@ -10,11 +10,9 @@ set_source_files_properties(micro/support/thread_timing.cpp PROPERTIES COMPILE_D
 target_link_libraries(prl_benchmark
   PUBLIC prl_envs prl_simulators prl_algorithms prl_parallel benchmark::benchmark
   PRIVATE prl_build_info)
-add_dependencies(prl_benchmark prl_torch_library)
 
-add_library(prl_torch_policy STATIC micro/support/torch_policy.cpp)
-target_precompile_headers(prl_torch_policy REUSE_FROM prl_torch_library)
-target_link_libraries(prl_torch_policy PUBLIC prl_core PRIVATE prl_torch)
+# Every program that `make bench` can run.
+add_custom_target(benchmark_programs)
 
 # The headers that most benchmarks include, compiled once.
 file(CONFIGURE OUTPUT headers.cpp CONTENT "")
@@ -27,6 +25,9 @@ function(prl_add_benchmark path)
   get_filename_component(name ${path} NAME)
   add_executable(${name} ${path}.cpp)
   target_link_libraries(${name} PRIVATE prl_benchmark ${ARGN})
+  if(path MATCHES "^micro/")
+    add_dependencies(benchmark_programs ${name})
+  endif()
   # These two libraries add compiler options, which a precompiled header would have to share.
   if(NOT "prl_torch" IN_LIST ARGN AND NOT "prl_environment_loops" IN_LIST ARGN)
     target_precompile_headers(${name} REUSE_FROM prl_benchmark_headers)
@@ -38,9 +39,6 @@ prl_add_benchmark(micro/dqn_update)
 prl_add_benchmark(micro/environment_stepping prl_environment_loops)
 prl_add_benchmark(micro/gpu_launches prl_gpu_rows)
 prl_add_benchmark(micro/images)
-prl_add_benchmark(micro/layer_products prl_torch)
-target_precompile_headers(layer_products REUSE_FROM prl_torch_library)
-prl_add_benchmark(micro/policy_inference prl_torch_policy)
 prl_add_benchmark(micro/ppo_update)
 prl_add_benchmark(micro/replay)
 prl_add_benchmark(micro/policy_update)
@@ -51,6 +49,21 @@ prl_add_benchmark(micro/shared_steps)
 prl_add_benchmark(micro/tabular_updates prl_tabular)
 if(TARGET prl_mujoco_headers)
   prl_add_benchmark(micro/simulator_stepping prl_simulators prl_mujoco_headers prl_runner fmt::fmt)
+else()
+  # `make bench` asks for this target where a filter names its rows.
+  add_custom_target(simulator_stepping)
+endif()
+
+if(PRL_WITH_TORCH)
+  add_dependencies(prl_benchmark prl_torch_library)
+
+  add_library(prl_torch_policy STATIC micro/support/torch_policy.cpp)
+  target_precompile_headers(prl_torch_policy REUSE_FROM prl_torch_library)
+  target_link_libraries(prl_torch_policy PUBLIC prl_core PRIVATE prl_torch)
+
+  prl_add_benchmark(micro/layer_products prl_torch)
+  target_precompile_headers(layer_products REUSE_FROM prl_torch_library)
+  prl_add_benchmark(micro/policy_inference prl_torch_policy)
 endif()
 
 # Programs that also have benchmarks of MPI ranks.
@@ -65,7 +78,7 @@ prl_add_benchmark(micro/parameter_meetings prl_mpi_benchmark)
 prl_add_benchmark(micro/parameter_server prl_mpi_benchmark)
 prl_add_benchmark(micro/table_agreements prl_mpi_benchmark)
 prl_add_benchmark(micro/training_round prl_mpi_benchmark)
-target_sources(training_round PRIVATE micro/round_matrix.cpp)
+target_sources(training_round PRIVATE micro/costly_rounds.cpp micro/round_matrix.cpp)
 prl_add_benchmark(micro/user_module prl_mpi_benchmark)
 # That program looks for its networks beside itself, so it holds no path of the checkout.
 configure_file(../examples/my_net.py my_net.py COPYONLY)

@@ -93,7 +93,11 @@ RULES = (
         required,
     ),
     Rule("gpu/|[^/]+/round/gpu", "`make limits` measures no GPU", None),
-    Rule("(?!ppo/)[^/]+/round/", "its parts have rows with limits of their own", None),
+    Rule(
+        "(?!ppo/)[^/]+/round/|ppo/round/(auto|.*/HalfCheetah|.*/preset:)",
+        "its parts have rows with limits of their own",
+        None,
+    ),
     Rule(
         "ppo/(round|end_to_end|busy_neighbour)/",
         "flops of acting and learning by multiply-adds from registers, and the steps' own waiting; moving data is on top",

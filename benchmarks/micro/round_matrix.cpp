@@ -7,6 +7,8 @@
 //
 // A row uses CartPole-v1 if it can, else Pendulum-v1 or simple_spread_v4. W goes up to the machine's cores. REINFORCE
 // has a learning rate of 0, because its rounds are whole episodes, which would grow as it learns.
+#include "benchmarks/micro/round_matrix.hpp"
+
 #include <algorithm>
 
 #include "algorithms/descriptor.hpp"
@@ -21,7 +23,6 @@
 #include "runner/tabular/tabular_run.hpp"
 
 namespace prl {
-namespace {
 
 constexpr long kTableSteps = 16384;
 
@@ -53,11 +54,11 @@ void measure(benchmark::State& state, RunConfiguration c) {
   time_rounds(state, c);
 }
 
-void register_gpu(const std::string& stem, TrainOptions options) {
+void register_gpu(const std::string& stem, TrainOptions options, const std::string& suffix) {
   for (const GpuKernels kernels : {GpuKernels::kDevice, GpuKernels::kHost}) {
     options.base.gpu_kernels = kernels;
     register_workers(
-        stem, 1, 0, kernels == GpuKernels::kHost ? "/kernels:host" : "", [options](benchmark::State& state) {
+        stem, 1, 0, suffix + (kernels == GpuKernels::kHost ? "/kernels:host" : ""), [options](benchmark::State& state) {
           const std::string_view refusal =
               descriptor_of(default_setting(options.algorithm)).capabilities.why_not_device;
           if (options.base.device == Device::kCuda && !refusal.empty())
@@ -81,6 +82,8 @@ void register_gpu(const std::string& stem, TrainOptions options) {
   }
 }
 
+namespace {
+
 void register_gpu_learner(std::string_view algorithm) {
   TrainOptions options = options_of(find_cell(std::string(algorithm), {}), 1);
   options.base.device = Device::kCuda;
@@ -103,6 +106,8 @@ void register_cell(const Cell& cell) {
   }
 }
 
+}  // namespace
+
 void measure_table(benchmark::State& state, TabularOptions options) {
   options.steps = options.look_every = kTableSteps * state.max_iterations;
   const TabularConfiguration c = configure(options);
@@ -117,6 +122,8 @@ void measure_table(benchmark::State& state, TabularOptions options) {
   if (!time_iterations(state, c.collect == CollectMode::kMpi, run)) return;
   set_rate(state, "updates/s", static_cast<double>(state.iterations() * kTableSteps));
 }
+
+namespace {
 
 void register_cell(const TabularCell& cell, int workers) {
   TabularOptions options;
@@ -152,6 +159,7 @@ void register_round_matrix() {
     const std::set<int> counts = cell.collect == CollectMode::kSerial ? std::set{1} : worker_counts();
     for (const int workers : counts) register_cell(cell, workers);
   }
+  register_costly_rounds();
 }
 
 }  // namespace prl

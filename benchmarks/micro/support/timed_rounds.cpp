@@ -32,12 +32,23 @@ RoundOutcome run_round(RoundRunner& rounds) {
   return outcome;
 }
 
+// The first trials of --workers auto would be a large part of a short repetition, but not of a training.
+void await_first_trials(RoundRunner& rounds, TimedWindow& window) {
+  constexpr int kLeastRounds = 8;
+  constexpr double kLeastSeconds = 0.3;
+  const double begin = monotonic_seconds();
+  for (int round = 0; round < kLeastRounds || monotonic_seconds() - begin < kLeastSeconds; ++round) {
+    window.skip_warm_up_round(run_round(rounds));
+  }
+}
+
 // Warms up, times one round for each element of measurements.seconds, and finishes the run.
 TimedWindow run_rounds(const RunConfiguration& configuration, RoundRunner& rounds, RoundMeasurements& measurements) {
   TimedWindow window = TimedWindow::open();
   rounds.charge_step_cost(false);
   for (int round = 0; round < configuration.warmup_rounds; ++round) window.skip_warm_up_round(run_round(rounds));
   rounds.charge_step_cost(true);
+  if (configuration.auto_workers) await_first_trials(rounds, window);
   rounds.reset_communication();
   const double cpu_seconds_before = process_cpu_seconds();
   for (double& seconds : measurements.seconds) {

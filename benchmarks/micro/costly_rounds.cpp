@@ -1,0 +1,145 @@
+// Times whole rounds in which collecting takes about half of the serial time, so that rollout workers can gain, and the
+// rounds of --workers auto. These rows are part of training_round.
+//
+//   ALGORITHM/round/MODE/workers:W/HalfCheetah-v5   the algorithms that take continuous actions
+//   ALGORITHM/round/MODE/workers:W/busy:T           the others, with T of CPU time added to each step
+//   ALGORITHM/round/auto[/HalfCheetah-v5|/busy:T]   --workers auto, after its first trials
+//   ppo/round/serial/workers:1/preset:fast          the serial row of PPO's GPU rows with cheap steps
+//
+// MODE is serial, threads, processes, mpi or gpu_learner. The agents of a tabular algorithm share one table.
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "algorithms/descriptor.hpp"
+#include "benchmarks/micro/round_matrix.hpp"
+#include "benchmarks/micro/support/harness.hpp"
+#include "benchmarks/micro/support/timed_rounds.hpp"
+#include "runner/tabular/tabular_cells.hpp"
+
+namespace prl {
+namespace {
+
+constexpr const char* kHalfCheetah = "HalfCheetah-v5";
+
+TrainOptions cheap_options(const std::string& algorithm) {
+  TrainOptions options = options_of(find_cell(algorithm, {}), 1);
+  // PPO's rows are those of training_round.cpp.
+  if (algorithm == "ppo") {
+    options.base.environment = "Pendulum-v1";
+    options.base.preset = "d4";
+  }
+  return options;
+}
+
+template <typename Value>
+void give(const std::string& setting, Value value, TrainOptions& options) {
+  options.settings[setting] = std::optional<Value>(std::move(value));
+}
+
+// Each repetition makes its networks anew, and wide orthogonal ones would take longer than the rounds.
+void widen(TrainOptions& options) {
+  give<std::string>("hidden", "512,512", options);
+  give("uniform_initialisation", true, options);
+}
+
+// The settings make learning about as long as collecting, and keep a round short, since each turn warms up anew.
+TrainOptions costly_options(const std::string& algorithm) {
+  TrainOptions options = cheap_options(algorithm);
+  if (options.base.environment == "simple_spread_v4") {
+    options.step_cost = "busy:20us";
+    options.steps_per_round = 512;
+    return options;
+  }
+  if (!why_not(algorithm, ActionKind::kContinuous).empty()) {
+    options.step_cost = "busy:100us";
+    options.steps_per_round = 64;
+    return options;
+  }
+  options.base.environment = kHalfCheetah;
+  if (algorithm == "ppo") {
+    options.base.preset = "solve";
+    options.steps_per_round = 256;
+    give("epochs", 16, options);
+  } else if (algorithm == "sac") {
+    give("updates_per_step", 0.25F, options);
+    give("replay_capacity", 10'000, options);
+  } else if (algorithm == "trpo") {
+    options.steps_per_round = 256;
+    give<std::string>("hidden", "80,80", options);
+  } else if (algorithm == "reinforce") {
+    options.base.preset = "baseline";
+    options.base.environment_options.max_episode_steps = 10;
+    widen(options);
+  } else {
+    widen(options);
+  }
+  return options;
+}
+
+// MuJoCo is optional, and an environment cannot be divided among any number of workers.
+BenchmarkFunction rounds_of(const TrainOptions& options) {
+  return [options](benchmark::State& state) {
+    std::optional<RunConfiguration> configuration;
+    try {
+      configuration = configure(options);
+    } catch (const UsageError& error) {
+      return skip_as_not_run(state, error.what());
+    }
+    measure(state, *configuration);
+  };
+}
+
+void register_auto(TrainOptions options, const std::string& suffix) {
+  options.base.auto_workers = true;
+  register_local(options.algorithm + "/round/auto" + suffix, rounds_of(options), Clock::kManual);
+}
+
+std::set<int> counts_of(CollectMode collect) { return collect == CollectMode::kSerial ? std::set{1} : worker_counts(); }
+
+void register_algorithm(const std::string& algorithm) {
+  const TrainOptions serial = costly_options(algorithm);
+  const std::string suffix = "/" + (serial.base.environment == kHalfCheetah ? kHalfCheetah : serial.step_cost);
+  register_auto(cheap_options(algorithm), "");
+  for (const auto collect : {CollectMode::kSerial, CollectMode::kThreads, CollectMode::kProcesses, CollectMode::kMpi}) {
+    for (const int workers : counts_of(collect)) {
+      TrainOptions options = serial;
+      set_mode({.collect = collect}, workers, options.base);
+      const int ranks = collect == CollectMode::kMpi ? workers : 0;
+      register_workers(algorithm + "/round/" + name_of(collect), workers, ranks, suffix, rounds_of(options));
+    }
+  }
+  TrainOptions on_gpu = serial;
+  on_gpu.base.device = Device::kCuda;
+  if (descriptor_of(default_setting(algorithm)).capabilities.why_not_device.empty()) {
+    register_gpu(algorithm + "/round/gpu_learner", on_gpu, suffix);
+  }
+  register_auto(serial, suffix);
+}
+
+void register_table(const std::string& algorithm) {
+  for (const auto collect : {CollectMode::kSerial, CollectMode::kThreads, CollectMode::kProcesses}) {
+    for (const int workers : counts_of(collect)) {
+      TabularOptions options;
+      options.algorithm = algorithm;
+      options.step_cost = "busy:1us";
+      options.base.collect = collect;
+      options.base.workers = workers;
+      const std::string mode = name_of(collect) + (collect == CollectMode::kSerial ? "_agents" : "_agents_shared");
+      register_workers(algorithm + "/round/" + mode, workers, 0, "/" + options.step_cost,
+                       [options](benchmark::State& state) { measure_table(state, options); });
+    }
+  }
+}
+
+}  // namespace
+
+void register_costly_rounds() {
+  register_workers("ppo/round/serial", 1, 0, "/preset:fast", rounds_of(options_of(find_cell("ppo", {}), 1)));
+  for (const std::string_view algorithm : rule_names()) register_algorithm(std::string(algorithm));
+  for (const std::string_view algorithm : tabular_rule_names()) register_table(std::string(algorithm));
+}
+
+}  // namespace prl
