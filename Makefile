@@ -8,6 +8,7 @@
 ## Build
 ##   make prl                            build only the program build/prl: the quickest start
 ##   make build [PRESET=release]         build everything (also: dev portable asan-ubsan tsan)
+##   make bench-programs PROGRAMS=...    build only these benchmark programs, as make bench does
 ##   make install [PREFIX=/usr/local]    install prl, and the libraries for find_package(prl)
 ##   make prerequisites                  only install what the other targets need
 ##   make clean, make distclean          remove the builds; remove the Python environments too
@@ -51,7 +52,7 @@ MAKEFLAGS += --no-builtin-rules --no-print-directory
 .SUFFIXES:
 .DELETE_ON_ERROR:
 .DEFAULT_GOAL := help
-.PHONY: help reproduce test test-quick docs plots difference bench limits bench-targets modes compare regress prl build install prerequisites peers format check lint tidy clean distclean FORCE
+.PHONY: help reproduce test test-quick docs plots difference bench bench-programs limits bench-targets modes compare regress prl build install prerequisites peers format check lint tidy clean distclean FORCE
 
 PROFILE ?= default
 PRESET ?= release
@@ -103,19 +104,24 @@ reproduce_needs := $(ray)
 reference := results/reference/intel-xeon-avx-512-2-cores
 cmake_options := $(own_torch) $(CMAKE_ARGS)
 
-# The quick profile needs neither LibTorch nor Ray. The program is compiled alike with and without them, so a later
-# `make test` keeps its objects. A LibTorch that is already there stays in the build.
+# The quick profile needs neither LibTorch nor Ray, and nor do most benchmarks. The program is compiled alike with and
+# without them, so a later `make test` keeps its objects. A LibTorch that is already there stays in the build.
+needs_no_torch :=
 ifeq (quick,$(PROFILE))
   reference := results/machines/intel-xeon-avx-512-2-cores.tar.xz
-  ifeq (,$(filter-out reproduce prl plots difference,$(MAKECMDGOALS)))
-    ifneq ($(libtorch),$(wildcard $(libtorch)))
-      cmake_options += -DPRL_WITH_TORCH=OFF
-      program_targets := prl core_distance
-    endif
-    libtorch :=
-    reproduce_needs :=
-    reproduce_programs := $(program_targets)
+  needs_no_torch := $(if $(filter-out reproduce prl plots difference,$(MAKECMDGOALS)),,1)
+endif
+ifeq (bench-programs,$(MAKECMDGOALS))
+  needs_no_torch := $(if $(filter prl_torch_library,$(PROGRAMS)),,1)
+endif
+ifneq (,$(needs_no_torch))
+  ifneq ($(libtorch),$(wildcard $(libtorch)))
+    cmake_options += -DPRL_WITH_TORCH=OFF
+    program_targets := prl core_distance
   endif
+  libtorch :=
+  reproduce_needs :=
+  reproduce_programs := $(program_targets)
 endif
 
 # The suite's own workloads run in its pinned packages, whatever Python environment is active.
@@ -171,8 +177,13 @@ plots: $(python_packages)
 difference: $(python_packages)
 	@$(python) -m plots.difference "$${A:-$(reference)}" "$${B:-results/$(PROFILE)}" $(if $(filter-out 0 no false,$(STRICT)),--strict)
 
-bench: build $(python_packages)
-	@$(python) -m benchmarks.run_all --build $(build_dir) --filter=$(filter)
+# The script calls bench-programs with what the filter needs. Named as MAKE in a recipe, it would also run under make -n.
+make_program := $(MAKE)
+bench: $(python_packages) | $(if $(filter-out bench,$(MAKECMDGOALS)),build)
+	@$(python) -m benchmarks.run_all --make $(make_program) --build $(build_dir) --filter=$(filter)
+
+bench-programs: $(build_dir)/configured.stamp
+	@$(ninja) -j $(JOBS) prl $(PROGRAMS)
 
 limits: build $(python_packages)
 	@$(python) -m benchmarks.limits --build $(build_dir) --filter=$(filter)

@@ -23,6 +23,13 @@ _MODE_WORDS = {
     "MPI": "mpi",
     "GPU": "gpu",
 }
+_COST = r"(?:/(?:HalfCheetah-v5|busy:\w+))?"
+_MAIN_MODE = r"(?:threads|processes|mpi)(?:_agents_shared|_model_experience)?/workers:2|gpu(?:_learner)?/workers:1|auto"
+# The rows of the manual's two pictures, by the word that selects them.
+PICTURES = {
+    "five-modes": rf"^[^/]+/round/(?:{_MAIN_MODE}){_COST}$",
+    "variants": rf"^[^/]+/round/(?!(?:{_MAIN_MODE})$|serial(?:_[a-z]+)?/)\w+/workers:[12](?:/ranks:3)?$",
+}
 
 
 def _in_benchmark_words(pattern: str) -> str:
@@ -58,6 +65,8 @@ def matching(rows: Sequence[Benchmark], pattern: str) -> list[Benchmark]:
     if pattern.startswith("-"):
         excluded = set(matching(rows, pattern[1:]))
         return [row for row in rows if row not in excluded]
+    if pattern in PICTURES:
+        return _search(rows, PICTURES[pattern], with_clock=False)
     pattern = re.sub(r"(?i)impala|a3c|ape-?x", lambda method: method[0].lower().replace("-", ""), pattern)
     pattern = _in_benchmark_words(pattern)
     # MPI rows have /iterations:N in their names only under mpirun.

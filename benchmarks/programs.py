@@ -40,6 +40,10 @@ def find_benchmarks(folder: Path) -> list[Benchmark]:
     programs = sorted(p for p in folder.glob("*") if p.is_file() and not p.suffix and os.access(p, os.X_OK))
     if not programs:
         raise BenchmarkError(f"no benchmark programs in {folder}: run `make build` first, or name a build with --build")
+    return rows_of_programs(programs)
+
+
+def rows_of_programs(programs: Sequence[Path]) -> list[Benchmark]:
     return [Benchmark(program, name) for program in programs for name in _names(program)]
 
 

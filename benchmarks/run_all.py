@@ -3,7 +3,7 @@
     python -m benchmarks.run_all [--filter REGEX] [--build DIR] [--output DIR]
 
 Writes one JSON document a program, Google Benchmark's own with every repetition, of what the last call ran of it, and a
-figure of all that it ran; tables and figure have the fastest repetition. Where `make limits` has measured this machine,
+figure of all that it ran; their times are those of the fastest repetition. Where `make limits` has measured this machine,
 both have the benchmarks' share of the limit. Exit status: 0, 1 if a benchmark failed, 2 on bad input, 130 after Ctrl-C.
 """
 
@@ -13,24 +13,32 @@ import argparse
 import json
 import re
 import sys
+import textwrap
 from itertools import groupby
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from benchmarks.ending import end_with
 from benchmarks.filters import matching, nearest_names
 from benchmarks.limits.shares import Shares
+from benchmarks.needed_programs import build_rows
 from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks, launches, run_launch
 from prl.machine_load import Load, LoadWatch
 from benchmarks.repetitions import REPETITIONS, fastest, in_order, is_measurement, repeated
+from benchmarks.serial_turns import time_in_turns
 from benchmarks.speedup import summarise, with_serial_rows
-from benchmarks.table import render, short_name, was_not_run
+from benchmarks.table import COLUMNS, render, short_name, was_not_run
 from experiments.running.freshness import write_json, write_whole
+
+if TYPE_CHECKING:
+    from benchmarks.matrix_figure import Matrix
 
 ROOT = Path(__file__).resolve().parent.parent
 _TIMEOUT_SECONDS = 1800.0
 # Hundreds of rows, and those that start interpreters for one figure, run only where a filter asks for them.
 _BY_FILTER = re.compile(r"^(?!ppo/)[^/]+/round/|^gpu/|^ppo/round/gpu|/update/(lstm|masks)|/dict/|gym:(Taxi|CartPole)|/vector:|/module")
+_FILE_OF_PICTURE = {"five-modes": "speedups.svg", "variants": "variants.svg"}
+_NO_ROUNDS = "{} has no rounds with two workers: measure them with --filter=five-modes"
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -46,7 +54,10 @@ def parse_arguments() -> argparse.Namespace:
                         help="least time of a repetition (default: 0.1)")  # fmt: skip
     parser.add_argument("--list", action="store_true", help="only print the names, and their programs on standard error")
     parser.add_argument("--draw", type=Path, metavar="PATH",
-                        help="measure nothing, and draw speedups.svg from the training_round.json in this folder or .tar.xz")  # fmt: skip
+                        help="measure nothing, and draw the speedups of the training_round.json in this folder or .tar.xz")  # fmt: skip
+    parser.add_argument("--compare", type=Path, nargs=2, metavar="PATH",
+                        help="measure nothing, and say how many speedups of one such run repeat in another")  # fmt: skip
+    parser.add_argument("--make", metavar="PROGRAM", help="first build what the filter needs, as `make bench` does")
     return parser.parse_args()
 
 
@@ -68,13 +79,15 @@ def run_program(
     """The program's document and what failed in it."""
     document: dict[str, Any] = {"context": {}, "benchmarks": []}
     failures = []
-    for launch in launches(benchmarks):
+    timed = time_in_turns(benchmarks, repetitions, min_time_seconds, _TIMEOUT_SECONDS)
+    parts = list(timed.values())
+    # These include the rows that failed in their turns, whose own launch tells why.
+    for launch in launches([b for b in benchmarks if b not in timed]):
         try:
-            options = repeated(launch, repetitions, min_time_seconds)
-            part = run_launch(launch, options, _TIMEOUT_SECONDS)
+            parts.append(run_launch(launch, repeated(launch, repetitions, min_time_seconds), _TIMEOUT_SECONDS))
         except BenchmarkError as error:
             failures.append(str(error))
-            continue
+    for part in parts:
         document["context"] = document["context"] or part["context"]
         results = in_order(filter(is_measurement, part["benchmarks"]))
         document["benchmarks"] += results
@@ -88,55 +101,86 @@ def run_program(
     return document, failures
 
 
+def _tell(text: str) -> None:
+    print(textwrap.fill(f"bench: {text}", COLUMNS, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False))
+
+
 def report(programs: dict[str, list[dict[str, Any]]], shares: Shares, load: Load, folder: Path) -> None:
     """Tables and the figure of the programs' results, and what speaks against them."""
     # Takes a second to load, which --list and other scripts that choose benchmarks do not need.
     from benchmarks.limits.share_figure import benchmark_figure
-    from benchmarks.matrix_figure import matrix_figure, speedups
 
     for results in programs.values():
         print(f"\n{render(results)}")
     figure = folder / "benchmarks.svg"
     write_whole(figure, benchmark_figure(programs))
-    if matrix := speedups(programs.get("training_round", [])):
-        write_whole(folder / "speedups.svg", matrix_figure(matrix))
-        print(f"\nbench: speedup by algorithm and mode in {folder / 'speedups.svg'}")
-    print(f"\nbench: {load.text()}")
+    print()
+    _tell(load.text())
     if shares.why_not:
-        print(f"bench: no share of the limit: {shares.why_not}")
+        _tell(f"no share of the limit: {shares.why_not}")
     if shares.doubt:
-        print(f"bench: shares of the limit may be too large: {shares.doubt}")
+        _tell(f"shares of the limit may be too large: {shares.doubt}")
     if shares.above:
-        print(f"bench: faster than the limit, which is wrong then: {', '.join(shares.above)}")
-    print(f"bench: JSON and {figure.name} in {folder}")
+        _tell(f"faster than the limit, which is wrong then: {', '.join(shares.above)}")
+    _tell(f"JSON and {figure.name} in {folder}")
 
 
-def stored_figure(samples: Path) -> bytes:
-    """The speedups of the rounds in a folder or an archive. Raises BenchmarkError."""
-    from benchmarks.matrix_figure import matrix_figure, origin_of, speedups
+def _stored_speedups(samples: Path, picture: str = "") -> tuple[Matrix, str, int]:
+    """The speedups in a folder or an archive, where they were measured, and on how many cores. Raises BenchmarkError."""
+    from benchmarks.matrix_figure import origin_of, speedups
     from plots.records.archive import unpacked
 
     try:
         with unpacked(samples) as files:
             document = json.loads((files / "training_round.json").read_text(encoding="utf-8"))
-        matrix = speedups(summarise(document["benchmarks"]))
-        origin = origin_of(document)
+        cores = int(document["context"]["usable_cores"])
+        return speedups(document["benchmarks"], picture, cores), origin_of(document), cores
     except (OSError, ValueError, KeyError, TypeError) as error:
         raise BenchmarkError(f"{samples} has no readable training_round.json: {error}") from error
-    if not matrix:
-        raise BenchmarkError(f"{samples} has no rounds with two workers: measure them with --filter=/round/")
-    return matrix_figure(matrix, origin)
+
+
+def stored_pictures(samples: Path) -> dict[str, bytes]:
+    """The pictures for which a folder or an archive has rounds, by the names of their files. Raises BenchmarkError."""
+    from benchmarks.matrix_figure import five_modes_figure, matrix_figure
+
+    pictures = {}
+    for picture, draw in (("five-modes", five_modes_figure), ("variants", matrix_figure)):
+        matrix, origin, _ = _stored_speedups(samples, picture)
+        if matrix:
+            pictures[_FILE_OF_PICTURE[picture]] = draw(matrix, origin)
+    return pictures
+
+
+def stored_figure(samples: Path) -> bytes:
+    """The first of those pictures. Raises BenchmarkError."""
+    for picture in stored_pictures(samples).values():
+        return picture
+    raise BenchmarkError(_NO_ROUNDS.format(samples))
+
+
+def _write_pictures(pictures: dict[str, bytes], folder: Path) -> None:
+    folder.mkdir(parents=True, exist_ok=True)
+    for file, picture in pictures.items():
+        write_whole(folder / file, picture)
+        _tell(f"speedup by algorithm and mode in {folder / file}")
 
 
 def main() -> int:
     arguments = parse_arguments()
     if arguments.draw:
-        figure_bytes = stored_figure(arguments.draw)
-        arguments.output.mkdir(parents=True, exist_ok=True)
-        write_whole(arguments.output / "speedups.svg", figure_bytes)
-        print(f"bench: speedup by algorithm and mode in {arguments.output / 'speedups.svg'}")
+        pictures = stored_pictures(arguments.draw)
+        if not pictures:
+            raise BenchmarkError(_NO_ROUNDS.format(arguments.draw))
+        _write_pictures(pictures, arguments.output)
         return 0
-    everything = find_benchmarks(arguments.build / "benchmarks")
+    if arguments.compare:
+        from benchmarks.repeatability import comparison
+
+        (first, _, cores), (second, _, _) = map(_stored_speedups, arguments.compare)
+        print(comparison(first, second, cores))
+        return 0
+    folder = arguments.build / "benchmarks"
+    everything = build_rows(arguments.filter, folder, arguments.make) if arguments.make else find_benchmarks(folder)
     chosen = select(everything, arguments.filter)
     if arguments.list:
         for program, rows in groupby(chosen, key=lambda b: b.program):
@@ -150,7 +194,7 @@ def main() -> int:
     if arguments.repetitions < 1 or not arguments.min_time > 0:
         raise BenchmarkError("give --repetitions of 1 or more and a --min-time above 0")
     arguments.output.mkdir(parents=True, exist_ok=True)
-    for figure in ("benchmarks.svg", "speedups.svg"):
+    for figure in ("benchmarks.svg", *_FILE_OF_PICTURE.values()):
         (arguments.output / figure).unlink(missing_ok=True)
     shares, watch = Shares(arguments.build), LoadWatch()
     programs: dict[str, list[dict[str, Any]]] = {}
@@ -168,6 +212,8 @@ def main() -> int:
             programs[program.name] = summarise(document["benchmarks"])
     if programs:
         report(programs, shares, watch.load(), arguments.output)
+    if "training_round" in programs:
+        _write_pictures(stored_pictures(arguments.output), arguments.output)
     for failure in failures:
         print(f"bench: failed: {failure}", file=sys.stderr)
     return 1 if failures else 0

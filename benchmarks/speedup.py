@@ -10,11 +10,18 @@ from typing import Any
 from benchmarks.programs import Benchmark
 from benchmarks.repetitions import fastest, is_measurement
 from benchmarks.table import short_name
+from prl.measuring.estimates import ERROR, FEWEST, speedup
+
+# A repetition that took turns with its serial row has the rate of the serial repetition under this key.
+SERIAL_RATE = "serial_rate"
 
 _WORKERS = re.compile(r"/(?:workers|threads|cores):(\d+)")
 # A parallel row, and the serial row that does the same work. The first pattern that matches counts.
 _SERIAL_ROWS = (
-    (r"([^/]+/round)/[a-z]+_(agents|model|pool)\w*/.*", r"\1/serial_\2/workers:1"),
+    (r"ppo/round/gpu\w*/workers:1", "ppo/round/serial/workers:1/preset:fast"),
+    (r"(ppo/update/\w+)/divided/.*", r"\1/flat/threads:1"),
+    (r"([^/]+/round)/auto(.*)", r"\1/serial/workers:1\2"),
+    (r"([^/]+/round)/[a-z]+_(agents|model|pool)\w*/workers:\d+(?:/ranks:\d+)?(.*)", r"\1/serial_\2/workers:1\3"),
     (r"([^/]+/round)/\w+/workers:\d+(?:/ranks:\d+)?(.*)", r"\1/serial/workers:1\2"),
     (r"tabular/(?:partition|unsynchronised)/.*", "tabular/serial/model"),
     (r"tabular/(?:replay|pool)/.*", "tabular/serial/pool"),
@@ -47,34 +54,54 @@ def _use_wall_time(result: dict[str, Any]) -> None:
     if re.search(r"/(real|manual)_time", result["name"]):
         return
     for unit in _rate_units(result):
-        result[unit] *= result["cpu_time"] / result["real_time"]
+        result[unit] *= result.get("cpu_time", result["real_time"]) / result["real_time"]
 
 
-def _add_speedup(result: dict[str, Any], serial: dict[str, Any]) -> None:
+def rate_of(result: dict[str, Any]) -> float:
+    """The first rate of a repetition, or 0 if it has none."""
+    return next((float(result[unit]) for unit in _rate_units(result)), 0.0)
+
+
+def _add_speedup(result: dict[str, Any], own: Sequence[dict[str, Any]], serial: Sequence[dict[str, Any]]) -> None:
+    """`own` and `serial` are the repetitions of the row and of its serial row."""
     # Rates are compared, because an iteration of the serial tabular rows is shorter than one of the parallel rows.
-    units = [unit for unit in _rate_units(result) if serial.get(unit)]
+    units = [unit for unit in _rate_units(result) if serial[0].get(unit)]
     if not units:
         return
-    serial["speedup"] = 1.0
-    result["speedup"] = result[units[0]] / serial[units[0]]
+    rates = [repetition[units[0]] for repetition in own]
+    serial_rates = [repetition[units[0]] for repetition in serial]
+    if own[0].get(SERIAL_RATE):
+        serial_rates = [repetition[SERIAL_RATE] for repetition in own]
+    if min(len(rates), len(serial_rates)) >= FEWEST:
+        result["estimate"] = speedup(rates, serial_rates, error=ERROR)
+    else:
+        result["estimate"] = speedup([max(rates)], [max(serial_rates)])
+    result["speedup"] = result["estimate"].value
     workers = _WORKERS.search(result["name"])
     if workers and "/gpu" not in result["name"]:
         result["efficiency"] = result["speedup"] / int(workers[1])
 
 
 def summarise(results: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
-    """A copy of each row's fastest repetition, with `spread`, `speedup` and `efficiency` where they are known."""
-    times = defaultdict(list)
-    for result in filter(is_measurement, results):
-        times[short_name(result["name"])].append(result.get("real_time", 0.0))
-    rows = [dict(result) for result in fastest(results)]
+    """A copy of each row's fastest repetition, with `spread`, `speedup` and `efficiency` where they are known.
+
+    The speedup is that of all pairs of repetitions, and `estimate` has its interval.
+    """
+    copies = [dict(result) for result in results if is_measurement(result)]
+    repetitions = defaultdict(list)
+    for result in copies:
+        if not result.get("error_occurred") and result["real_time"] > 0:
+            _use_wall_time(result)
+            repetitions[short_name(result["name"])].append(result)
+    rows = fastest(copies)
     measured = {short_name(row["name"]): row for row in rows if not row.get("error_occurred") and row["real_time"] > 0}
     for name, row in measured.items():
-        _use_wall_time(row)
-        if len(times[name]) > 1:
-            row["spread"] = max(times[name]) / min(times[name]) - 1
-    for name, row in measured.items():
+        times = [result["real_time"] for result in repetitions[name]]
+        if len(times) > 1:
+            row["spread"] = max(times) / min(times) - 1
         serial = measured.get(serial_name(name), row)
         if serial is not row:
-            _add_speedup(row, serial)
+            _add_speedup(row, repetitions[name], repetitions[serial_name(name)])
+            if "speedup" in row:
+                serial["speedup"] = 1.0
     return rows

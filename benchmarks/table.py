@@ -7,14 +7,15 @@ import textwrap
 from collections.abc import Sequence
 from typing import Any
 
-from plots.render.formats import SECONDS, number, percent, rate_text, time_text
-from prl.text_table import text_table
+from plots.render.formats import SECONDS, interval, number, percent, rate_text, time_text
+from prl.text_table import GAP, text_table
 
 _NOT_RUN = "not run: "  # benchmarks/micro/support/harness.hpp
 _NEEDS_MPIRUN = "runs under mpirun"  # as released programs say it
 _LOSSES = ("serial", "uneven", "transfer", "synchronisation")
 _LEAST_LOSS = 0.005
-_NOTE_COLUMNS = 100
+_LEAST_REMARK = 20
+COLUMNS = 100
 _ADDED_BY_THE_LIBRARY = re.compile(r"(/iterations:\d+)?(/(manual|real|process)_time)*(?=(/threads:\d+)?$)")
 
 
@@ -53,26 +54,51 @@ def _largest_loss(result: dict[str, Any]) -> str:
     return f"{largest} {percent(shares[largest])}" if shares[largest] >= _LEAST_LOSS else ""
 
 
-def _row_with_speedup(result: dict[str, Any]) -> tuple[str, ...]:
+def _row_with_speedup(result: dict[str, Any], widest_name: int) -> tuple[str, ...]:
     name, time, rate, *shares, remark = row(result)
     remark = "" if was_not_run(result) else remark
     speedup = number(result["speedup"], 3) if "speedup" in result else ""
-    efficiency = _share(result, "efficiency")
-    return name, time, _share(result, "spread"), rate, speedup, efficiency, *shares, _largest_loss(result), remark
+    bounds = interval(result["estimate"]) if "estimate" in result and result["estimate"].n > 1 else ""
+    gains = speedup, bounds, _share(result, "efficiency")
+    # The whole message of a failure is printed after the tables.
+    remark = textwrap.shorten(remark, max(_LEAST_REMARK, COLUMNS - len(GAP) - widest_name), placeholder=" ...")
+    return name, time, *gains, _share(result, "spread"), rate, *shares, _largest_loss(result), remark
 
 
 _HEADER = (
-    ("", "", "", "", "", "", "share of", "time com-", "", ""),
-    ("benchmark", "time", "spread", "rate", "speedup", "efficiency", "the limit", "municating", "largest loss", ""),
+    ("", "", "", "", "", "", "", "share of", "time com-", "", ""),
+    ("benchmark", "time", "speedup", "95 % interval", "efficiency", "spread", "rate", "the limit", "municating", "largest loss", ""),
 )
-_ALWAYS_SHOWN = ("benchmark", "time", "rate", "")
+_ALWAYS_SHOWN = ("time", "rate")
+
+
+def _table(rows: Sequence[tuple[str, ...]], columns: Sequence[int]) -> str:
+    """The names and these columns, without the rows that have nothing in them."""
+    upper = list(_HEADER[0])
+    # The speedup is not the ratio of these times, which come from different moments.
+    if _HEADER[1].index("95 % interval") in columns:
+        upper[1:3] = "shortest", "typical"
+    header = (upper, _HEADER[1]) if any(upper[column] for column in columns) else _HEADER[1:]
+    filled = [line for line in rows if any(line[column] for column in columns)]
+    cells = [[line[column] for column in (0, *columns)] for line in (*header, *filled)]
+    flush_right = [at for at, title in enumerate(cells[len(header) - 1]) if at > 0 and title]
+    return text_table(cells, flush_right, len(header))
 
 
 def render(results: Sequence[dict[str, Any]]) -> str:
-    """One table. A column that no row has anything in is left out. The reasons for 'not run' stand below it."""
-    rows = list(map(_row_with_speedup, results))
-    columns = [at for at, title in enumerate(_HEADER[1]) if title in _ALWAYS_SHOWN or any(line[at] for line in rows)]
-    header = _HEADER if any(_HEADER[0][column] for column in columns) else _HEADER[1:]
-    table = text_table([[line[column] for column in columns] for line in (*header, *rows)], range(1, len(columns) - 1), len(header))
+    """A table, whose columns go on in another one where they would exceed COLUMNS.
+
+    A column that no row has anything in is left out. The reasons for 'not run' stand below.
+    """
+    widest_name = max((len(short_name(str(result["name"]))) for result in results), default=0)
+    rows = [_row_with_speedup(result, widest_name) for result in results]
+    tables: list[list[int]] = [[]]
+    for column, title in enumerate(_HEADER[1][1:], 1):
+        if title not in _ALWAYS_SHOWN and not any(line[column] for line in rows):
+            continue
+        if tables[-1] and max(map(len, _table(rows, [*tables[-1], column]).splitlines())) > COLUMNS:
+            tables.append([])
+        tables[-1].append(column)
     reasons = dict.fromkeys(row(result)[-1] for result in results if was_not_run(result))
-    return "\n".join([table, *(textwrap.fill(_NOT_RUN + reason, _NOTE_COLUMNS, subsequent_indent="  ") for reason in reasons)])
+    notes = [textwrap.fill(_NOT_RUN + reason, COLUMNS, subsequent_indent="  ") for reason in reasons]
+    return "\n".join(["\n\n".join(_table(rows, columns) for columns in tables), *notes])

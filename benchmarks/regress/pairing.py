@@ -33,12 +33,15 @@ def _command(row: Benchmark, options: Sequence[str], output: Path) -> list[str]:
     return [word.replace(OUTPUT, str(output)) for word in launch_command([row], options)]
 
 
-def _repetitions(side: str, folder: Path) -> Repetitions:
+def _document(side: str, folder: Path) -> dict[str, Any]:
     try:
-        document = json.loads((folder / side).read_text(encoding="utf-8"))
+        return dict(json.loads((folder / side).read_text(encoding="utf-8")))
     except (OSError, ValueError) as error:
         raise SideFailedError(side, "the program wrote no JSON") from error
-    return measured_repetitions(side, document)
+
+
+def _repetitions(side: str, folder: Path) -> Repetitions:
+    return measured_repetitions(side, _document(side, folder))
 
 
 def measured_repetitions(side: str, document: Mapping[str, Any]) -> Repetitions:
@@ -66,6 +69,14 @@ def run_duet(rows: Mapping[str, Benchmark], options: Sequence[str], cpu: int, se
 
 def run_in_turns(rows: Mapping[str, Benchmark], options: Sequence[str], seconds: float) -> dict[str, Repetitions]:
     """The repetitions of each side, or nothing if one of them ended without pausing. Raises SideFailedError."""
+    documents = documents_in_turns(rows, options, seconds)
+    return {side: measured_repetitions(side, document) for side, document in documents.items()}
+
+
+def documents_in_turns(
+    rows: Mapping[str, Benchmark], options: Sequence[str], seconds: float
+) -> dict[str, dict[str, Any]]:
+    """The same with Google Benchmark's whole documents, in which a row that this machine cannot run is no failure."""
     with ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         programs = {side: stack.enter_context(WarmProgram()) for side in rows}
@@ -93,4 +104,4 @@ def run_in_turns(rows: Mapping[str, Benchmark], options: Sequence[str], seconds:
                 programs[side].await_end(seconds, lambda: None)
         except BenchmarkError as error:
             raise SideFailedError(side, str(error)) from error
-        return {side: _repetitions(side, folder) for side in rows}
+        return {side: _document(side, folder) for side in rows}

@@ -13,7 +13,6 @@ from benchmarks.filters import matching
 from benchmarks.limits import share_figure
 from benchmarks.programs import BenchmarkError, find_benchmarks
 from benchmarks.table import render, short_name
-from plots.readme import BENCH_SAMPLES
 from prl.modes import MODES, flags_and_benchmarks, mode_of, with_usual_names
 
 SERIAL = {"name": "ppo/round/serial/workers:1", "real_time": 1.0, "time_unit": "s", "steps/s": 10.0}
@@ -105,7 +104,11 @@ def test_samples_without_rounds_are_refused(tmp_path: Path, content):
         run_all.stored_figure(tmp_path)
 
 
-def test_the_manual_has_the_picture_of_the_stored_rounds():
-    stored = BENCH_SAMPLES / "rounds.tar.xz"
-    remedy = f"run python -m benchmarks.run_all --draw {stored} --output docs"
-    assert (ROOT / "docs/speedups.svg").read_bytes() == run_all.stored_figure(stored), remedy
+def test_the_manual_has_the_pictures_of_the_stored_rounds():
+    drawn_files = []
+    for stored in ROOT.glob("results/reference/bench-*/rounds*.tar.xz"):
+        remedy = f"run python -m benchmarks.run_all --draw {stored} --output docs"
+        for file, picture in run_all.stored_pictures(stored).items():
+            assert (ROOT / "docs" / file).read_bytes() == picture, remedy
+            drawn_files.append(file)
+    assert sorted(drawn_files) == ["speedups.svg", "variants.svg"]

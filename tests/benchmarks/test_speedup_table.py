@@ -47,6 +47,9 @@ def test_a_misspelt_filter_gets_a_few_near_names():
     ("name", "serial"),
     [
         ("ppo/round/mpi_free/workers:4/ranks:5/wait:100us", "ppo/round/serial/workers:1/wait:100us"),
+        ("sac/round/auto/HalfCheetah-v5/manual_time", "sac/round/serial/workers:1/HalfCheetah-v5"),
+        ("sarsa/round/threads_agents_shared/workers:2/busy:1us", "sarsa/round/serial_agents/workers:1/busy:1us"),
+        ("q-learning/round/mpi_pool_gradients/workers:2/ranks:3", "q-learning/round/serial_pool/workers:1"),
         ("q-learning/round/threads_pool_shared/workers:2", "q-learning/round/serial_pool/workers:1"),
         ("ppo/end_to_end/d4/environments:16/cores:2", "ppo/end_to_end/d4/environments:16/cores:1"),
         ("step/shared/adam/real_time/threads:2", "step/own/adam"),

@@ -124,3 +124,10 @@ def test_the_help_names_every_target():
     targets = re.search(r"^\.PHONY: help (.*) FORCE", (ROOT / "Makefile").read_text(), re.MULTILINE)[1].split()
     text = subprocess.check_output(["make", "help"], cwd=ROOT, env={"PATH": os.environ["PATH"]}, text=True)
     assert set(targets) <= set(re.findall(r"make ([\w-]+)", text))
+
+
+def test_benchmarks_install_libtorch_only_if_they_ask_for_it(tmp_path):
+    plain = planned_by_make(tmp_path, "bench-programs", "PROGRAMS=training_round")
+    assert "-DPRL_WITH_TORCH=OFF" in plain and "requirements-torch" not in plain + planned_by_make(tmp_path, "bench")
+    asking = planned_by_make(tmp_path, "bench-programs", "PROGRAMS=prl_torch_library training_round")
+    assert "requirements-torch" in asking and "PRL_WITH_TORCH" not in asking

@@ -1,0 +1,39 @@
+"""Compares the speedups of two runs of the same rows: how many repeat, and whether one exceeds the cores."""
+
+from __future__ import annotations
+
+from benchmarks.matrix_figure import Matrix, Speedup
+from plots.render.formats import interval
+from prl.launcher import BenchmarkError
+from prl.statistics import Estimate
+
+_TOLERANCE = 0.1
+
+
+def _estimates(matrix: Matrix) -> dict[str, Estimate]:
+    return {
+        f"{row}: {mode}": cell.estimate
+        for row, cells in matrix.items()
+        for mode, cell in cells.items()
+        if isinstance(cell, Speedup)
+    }
+
+
+def comparison(first: Matrix, second: Matrix, cores: int) -> str:
+    """Lines that count and name the cells that do not repeat or are too fast. Raises BenchmarkError."""
+    before = _estimates(first)
+    pairs = {name: (before[name], after) for name, after in _estimates(second).items() if name in before}
+    if not pairs:
+        raise BenchmarkError("the two runs have no speedup in common: measure both with the same filter")
+    apart = []
+    above = []
+    for name, (one, other) in pairs.items():
+        line = f"  {name}: {one.value:.2f} {interval(one)}, then {other.value:.2f} {interval(other)}"
+        if abs(other.value / one.value - 1) > _TOLERANCE:
+            apart.append(line)
+        if one.low > cores or other.low > cores:
+            above.append(line)
+    repeating = len(pairs) - len(apart)
+    lines = [f"{repeating} of {len(pairs)} speedups repeat within {100 * _TOLERANCE:.0f} %.", *apart]
+    lines += [f"{len(above)} have an interval that lies above the {cores} cores.", *above]
+    return "\n".join(lines)

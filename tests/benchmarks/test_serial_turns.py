@@ -1,0 +1,138 @@
+"""Rounds take turns with their serial rows, and `make bench` builds, prints and draws what belongs to them."""
+
+import re
+from pathlib import Path
+
+import pytest
+from matplotlib.patches import Rectangle
+from program import PRL, ROOT
+
+from benchmarks import matrix_figure
+from benchmarks.filters import PICTURES, matching
+from benchmarks.needed_programs import PROGRAMS_WITH, build_rows, programs_for
+from benchmarks.programs import Benchmark, find_benchmarks
+from benchmarks.repeatability import comparison
+from benchmarks.run_all import run_program
+from benchmarks.speedup import SERIAL_RATE, serial_name, summarise, with_serial_rows
+from benchmarks.table import render, short_name
+
+FOLDER = PRL.parent / "benchmarks"
+SERIAL = "a2c/round/serial/workers:1/manual_time"
+THREADS = "a2c/round/threads/workers:2/manual_time"
+
+
+@pytest.fixture(scope="module")
+def rows():
+    return find_benchmarks(FOLDER)
+
+
+def repetitions(name, rates, **further):
+    return [{"name": name, "real_time": 1 / rate, "time_unit": "s", "steps/s": rate} | further for rate in rates]
+
+
+def readme_filter():
+    return re.search(r"make bench FILTER='(.*?)'", (ROOT / "README.md").read_text())[1]
+
+
+def test_each_repetition_keeps_the_rate_of_its_serial_turn(rows):
+    chosen = with_serial_rows(matching(rows, "^dqn/round/(mpi/workers:2|threads/workers:2)/busy"), rows)
+    document, failures = run_program(chosen, 3, 0.001)
+    assert failures == []
+    serial, threads, mpi = (document["benchmarks"][first : first + 3] for first in (0, 3, 6))
+    for own in (threads, mpi):
+        assert [result[SERIAL_RATE] for result in own] == [result["steps/s"] for result in serial]
+    # No round is faster than its steps' cost of 100 us allows.
+    assert all(result["steps/s"] < 1e4 for result in serial)
+
+
+def test_every_algorithms_costly_round_runs_and_so_does_auto(rows):
+    pytest.importorskip("mujoco")
+    chosen = matching(rows, r"/round/serial\w*/workers:1/(Half|busy)|^a2c/round/auto$")
+    document, failures = run_program(chosen, 1, 0.001)
+    assert failures == []
+    timed = {result["name"].split("/")[0] for result in document["benchmarks"] if result["real_time"] > 0}
+    assert timed == {row.name.split("/")[0] for row in matching(rows, "/round/")}
+    assert not any(result.get("error_occurred") for result in document["benchmarks"])
+
+
+def test_a_row_that_fails_in_its_turn_is_reported_and_the_others_are_timed(rows):
+    real = matching(rows, "^a2c/round/(serial/workers:1|threads/workers:2)$")
+    missing = Benchmark(real[0].program, "a2c/round/nothing/workers:2")
+    document, failures = run_program([*real, missing], 1, 0.001)
+    assert len(failures) == 1
+    assert [SERIAL_RATE in result for result in document["benchmarks"]] == [False, True]
+
+
+def test_the_speedup_is_that_of_the_pairs_whatever_the_drift():
+    drift = [100, 50, 70, 120, 90, 60]
+    ratios = [1.5, 1.4, 1.6, 1.5, 1.5, 1.5]
+    own = repetitions(THREADS, [rate * ratio for rate, ratio in zip(drift, ratios, strict=True)])
+    paired = [result | {SERIAL_RATE: rate} for result, rate in zip(own, drift, strict=True)]
+    _, threads = summary = summarise(repetitions(SERIAL, [1] * 6) + paired)
+    assert threads["speedup"] == pytest.approx(1.5)
+    assert "[1.40, 1.60]" in render(summary)
+
+
+def test_tables_fit_100_columns_and_lose_no_figure(rows):
+    longest = max((row.name for row in rows), key=lambda name: len(short_name(name)))
+    figures = {"share_of_limit": 0.42, "communication": 0.011, "share_synchronisation": 0.33, "label": "oversubscribed"}
+    results = repetitions(SERIAL, [1e6] * 3) + repetitions(THREADS, [1.4e6, 1.5e6, 1.6e6], **figures)
+    failed = {"name": longest, "error_occurred": True, "error_message": "a long reason " * 20}
+    table = render(summarise([*results, failed]))
+    assert max(map(len, table.splitlines())) <= 100
+    assert {"1.50", "42", "1.1", "33", "oversubscribed", "failed"} <= set(table.split())
+
+
+def test_the_readmes_example_is_one_row_and_its_serial_row(rows):
+    (row,) = matching(rows, readme_filter())
+    assert len(with_serial_rows([row], rows)) == 2
+
+
+def test_every_row_of_a_picture_has_a_serial_row_and_one_picture(rows):
+    names = {short_name(row.name) for row in rows}
+    first, second = (matching(rows, picture) for picture in PICTURES)
+    assert first and second and not set(first) & set(second)
+    assert all(serial_name(row.name) in names - {short_name(row.name)} for row in first + second)
+
+
+@pytest.mark.parametrize(
+    "pattern",
+    [*PROGRAMS_WITH, "-/round/", "/round/|gae", "(/round/)?gae", "returns/*gae|pull", "^a.*(/round/|/update/)"],
+)
+def test_the_programs_of_a_filter_have_all_its_rows(rows, pattern):
+    programs = programs_for(pattern)
+    assert not programs or {row.program.name for row in matching(rows, pattern)} <= programs
+    assert bool(programs) == (pattern in PROGRAMS_WITH)
+
+
+@pytest.mark.parametrize(
+    ("pattern", "needs_libtorch"),
+    [(readme_filter(), False), ("^returns/", False), ("^a2c/round/gpu/", True), ("^product/", True), ("gae", True)],
+)
+def test_libtorch_is_built_only_for_rows_that_need_it(tmp_path: Path, pattern, needs_libtorch):
+    make = tmp_path / "make"
+    make.write_text(f'#!/bin/sh\necho "$@" >>{tmp_path}/calls\n')
+    make.chmod(0o755)
+    assert matching(build_rows(pattern, FOLDER, str(make)), pattern)
+    assert ("prl_torch_library" in (tmp_path / "calls").read_text()) == needs_libtorch
+
+
+def matrix_of(threads_rates, mpi_rates):
+    mpi = repetitions("a2c/round/mpi/workers:2", mpi_rates, label="oversubscribed")
+    return matrix_figure.speedups(repetitions(SERIAL, [10] * 6) + repetitions(THREADS, threads_rates) + mpi)
+
+
+def test_an_undecided_cell_is_grey_and_an_oversubscribed_one_is_marked(monkeypatch):
+    figures = []
+    monkeypatch.setattr(matrix_figure, "svg_bytes", figures.append)
+    matrix_figure.five_modes_figure(matrix_of([8, 12, 12, 12, 13, 15], [14, 15, 15, 15, 15, 16]))
+    (axes,) = figures[0].axes
+    assert {"1.20", "1.50*"} <= {text.get_text() for text in axes.texts}
+    (grey,) = (patch for patch in axes.patches if isinstance(patch, Rectangle))
+    assert axes.get_xticklabels()[round(grey.get_center()[0])].get_text() == "threads"
+
+
+def test_two_runs_are_compared_cell_by_cell():
+    lines = comparison(matrix_of([15] * 6, [15] * 6), matrix_of([16] * 6, [25] * 6), 2).splitlines()
+    assert lines[0].startswith("1 of 2 ")
+    assert ["mpi" in line for line in lines] == [False, True, False, True]
