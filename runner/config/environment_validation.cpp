@@ -53,6 +53,9 @@ void validate_environment(const RunConfiguration& c) {
     require(obstacle.empty(),
             fmt::format("{} learns only on the CPU, because {}: omit --device cuda", c.algorithm(), obstacle));
     require(!c.network.sde, "--device cuda has no state-dependent exploration: give --sde false");
+    require(
+        !mode.central_learner || c.learner_threads <= c.shards,
+        "--device cuda computes all networks of a shard together: omit --learner-threads, or give as many --shards");
     require(!mode.forks_workers || mode.central_learner,
             "--device cuda: learners in forked processes cannot use CUDA; give --collect threads or mpi");
   }

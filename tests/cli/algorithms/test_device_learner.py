@@ -242,6 +242,8 @@ def test_a_preset_with_one_environment_gets_one_for_each_worker(tmp_path):
         ("--device cuda:-1", "cuda:1"),
         ("--device cuda:1", "cuda:0"),
         ("--device cuda --sde true", "--sde false"),
+        (f"--device cuda {SAC} --learner-threads 2 --shards 1", "--learner-threads"),
+        ("--device cuda --trunk separate --learner-threads 2 --shards 1", "--learner-threads"),
     ],
 )
 def test_what_the_gpu_cannot_do_is_refused(tmp_path, options, named):
