@@ -6,19 +6,6 @@
 #include "core/policies/policy_kernel.hpp"
 
 namespace prl {
-namespace {
-
-// With fewer rows, a piece would only wait for the weights to reach its core.
-constexpr int kRowAlignment = 4;
-
-}  // namespace
-
-int row_pieces(int rows, double cost_each) { return pieces_for(rows / kRowAlignment, kRowAlignment * cost_each); }
-
-BlockRows rows_of_piece(Piece piece, IndexSpan block) {
-  const IndexSpan own = piece.share_of(block.count, kRowAlignment);
-  return {{block.first + own.first, own.count}, own.first};
-}
 
 HiddenLayers::HiddenLayers(int inputs, std::vector<DenseLayer> layers, Activation activation, Capacity capacity,
                            bool to_inputs)

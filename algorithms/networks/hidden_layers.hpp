@@ -19,10 +19,19 @@ struct BlockRows : IndexSpan {
   int first_in_block = 0;
 };
 
+// With fewer rows than this, a piece would only wait for the weights to reach its core.
+inline constexpr int kFewestRowsOfPiece = 4;
+
 // Returns into how many pieces a pass over `rows` rows is divided, if each row has that cost.
-int row_pieces(int rows, double cost_each);
+inline int row_pieces(int rows, double cost_each) {
+  return pieces_for(rows / kFewestRowsOfPiece, kFewestRowsOfPiece * cost_each);
+}
+
 // Returns a piece's rows of a block.
-BlockRows rows_of_piece(Piece piece, IndexSpan block);
+inline BlockRows rows_of_piece(Piece piece, IndexSpan block) {
+  const IndexSpan own = piece.share_of(block.count, kFewestRowsOfPiece);
+  return {{block.first + own.first, own.count}, own.first};
+}
 
 // Its own cache lines keep the threads of two networks apart.
 class alignas(kCacheLineBytes) HiddenLayers {

@@ -6,6 +6,7 @@
 #include "algorithms/optimisers/gradient_step.hpp"
 #include "algorithms/replay/replay_buffer.hpp"
 #include "algorithms/sac/sac_loss.hpp"
+#include "core/process/parallel_pieces.hpp"
 
 namespace prl {
 namespace {
@@ -110,8 +111,19 @@ void SacLearner::draw_batch(int shard, std::span<int> slots, TransitionColumns& 
 
 void SacLearner::draw_noise(int shard, int part, std::span<float> noise) const {
   const auto stream = static_cast<std::uint32_t>(2 * (plan_.shards.first + shard) + part);
-  Rng rng(plan_.seed, RandomPurpose::kPolicyNoise, stream, static_cast<std::uint64_t>(adam_.updates()));
-  for (float& z : noise) z = rng.normal();
+  const PhiloxBlock start = first_counter(RandomPurpose::kPolicyNoise, stream, static_cast<std::uint64_t>(adam_.updates()));
+  // These are the draws of Rng::normal(). Each block of the stream gives two, so threads can begin at any pair.
+  constexpr double kCostOfPair = 1500.0;
+  parallel_spans(static_cast<int>((noise.size() + 1) / 2), kCostOfPair, [&](IndexSpan pairs) {
+    for (int pair = pairs.first; pair < pairs.end(); ++pair) {
+      PhiloxBlock counter = start;
+      counter[3] += static_cast<std::uint32_t>(pair);
+      const PhiloxBlock words = philox4x32_10(counter, philox_key(plan_.seed));
+      const std::size_t first = area(pair, 2);
+      noise[first] = normal_float(words[0], words[1]);
+      if (first + 1 < noise.size()) noise[first + 1] = normal_float(words[2], words[3]);
+    }
+  });
 }
 
 float SacLearner::learning_rate() const { return learning_rate_of(setting_, round_, plan_.total_rounds); }
@@ -140,10 +152,12 @@ void SacLearner::apply_gradient(ParameterRange range, std::span<const float> gra
 void SacLearner::finish_update() {
   adam_.finish_update();
   const float tau = setting_.tau;
-  const float* theta = storage_.parameters.data();
-  float* targets = targets_.data();
-  for (std::size_t i = layout_.acting_count; i < layout_.parameter_count; ++i)
-    targets[i] += tau * (theta[i] - targets[i]);
+  const float* const theta = storage_.parameters.data() + layout_.acting_count;
+  float* const targets = targets_.data() + layout_.acting_count;
+  constexpr double kCostOfTarget = 8.0;
+  parallel_spans(static_cast<int>(layout_.parameter_count - layout_.acting_count), kCostOfTarget, [=](IndexSpan own) {
+    for (int i = own.first; i < own.end(); ++i) targets[i] += tau * (theta[i] - targets[i]);
+  });
 }
 
 void SacLearner::add_state(RunState& state) {

@@ -25,7 +25,7 @@ constexpr std::uint64_t kSeed = 1;
 constexpr int kEnvironments = 16;
 
 void update(benchmark::State& state, const std::string& preset, Backpropagation backpropagation, UpdateThreads sharing) {
-  const int threads = sharing.threads();
+  const int threads = sharing.threads;
   PresetNetwork network = make_preset_network(preset, "Pendulum-v1", kSeed);
   std::get<PpoSetting>(network.preset.setting).backpropagation = backpropagation;
   CollectedRound round(network, kEnvironments, kSeed);
@@ -56,7 +56,7 @@ void update(benchmark::State& state, const std::string& preset, Backpropagation 
 
 void register_update(const std::string& preset, const std::string& how, Backpropagation backpropagation,
                      UpdateThreads sharing) {
-  const std::string name = "ppo/update/" + preset + "/" + how + "/threads:" + std::to_string(sharing.threads());
+  const std::string name = "ppo/update/" + preset + "/" + how + "/threads:" + std::to_string(sharing.threads);
   benchmark::RegisterBenchmark(name.c_str(), update, preset, backpropagation, sharing)
       ->UseRealTime()
       ->Unit(benchmark::kMillisecond);
@@ -67,11 +67,11 @@ void register_update(const std::string& preset, const std::string& how, Backprop
 
 int main(int argc, char** argv) {
   for (const char* preset : {"d4", "sb3", "tuned", "fast"}) {
-    prl::register_update(preset, "flat", prl::Backpropagation::kFlat, {.groups = 1});
-    prl::register_update(preset, "flat", prl::Backpropagation::kFlat, {.groups = 2});
-    prl::register_update(preset, "autograd", prl::Backpropagation::kAutograd, {.groups = 1});
+    prl::register_update(preset, "flat", prl::Backpropagation::kFlat, {.threads = 1});
+    prl::register_update(preset, "flat", prl::Backpropagation::kFlat, {.threads = 2, .groups = 2});
+    prl::register_update(preset, "autograd", prl::Backpropagation::kAutograd, {.threads = 1});
     for (int threads = 2; threads == 2 || threads <= prl::usable_cores(); threads *= 2) {
-      prl::register_update(preset, "divided", prl::Backpropagation::kFlat, {.group_size = threads});
+      prl::register_update(preset, "divided", prl::Backpropagation::kFlat, {.threads = threads, .groups = 1});
     }
   }
   return prl::run_benchmarks(argc, argv);

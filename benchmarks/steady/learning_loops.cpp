@@ -16,6 +16,7 @@
 #include "benchmarks/micro/support/made_up_trajectory.hpp"
 #include "benchmarks/steady/brief_loops.hpp"
 #include "benchmarks/steady/steady_loop.hpp"
+#include "parallel/agree/thread_update.hpp"
 #include "parallel/schedule/own_updates.hpp"
 
 namespace prl {
@@ -49,6 +50,25 @@ SteadyLoop learning(bool brief, const std::string& rule, const std::string& pres
   if (auto* sac = std::get_if<SacSetting>(&network.preset.setting)) sac->learning_starts = 0;
   const auto learned = std::make_shared<LearnedRound>(std::move(network), kEnvironments);
   return {rule + "/update/" + preset, [learned] { learned->once(); }};
+}
+
+// PPO's updates, divided among two threads.
+SteadyLoop divided_learning() {
+  struct Divided {
+    explicit Divided(PresetNetwork network) : learned(std::move(network), kEnvironments) {}
+
+    LearnedRound learned;
+    ThreadUpdate updates{*learned.learner, 1, UpdateThreads{.threads = 2, .groups = 1}};
+  };
+  PresetNetwork network = make_preset_network("d4", "Pendulum-v1", kSeed, "ppo");
+  shorten(network.preset);
+  network.preset.steps_per_round = 128;
+  const auto divided = std::make_shared<Divided>(std::move(network));
+  const auto once = [divided] {
+    divided->updates.ingest(divided->learned.round.segment());
+    divided->updates.run();
+  };
+  return {"ppo/update/d4/divided", once, true};
 }
 
 // DQN's round adds to its replay, so its segment is collected with exploration and with what the replay needs.
@@ -134,7 +154,11 @@ std::vector<SteadyLoop> all_loops(bool brief) {
 
 }  // namespace
 
-std::vector<SteadyLoop> learning_loops() { return all_loops(false); }
+std::vector<SteadyLoop> learning_loops() {
+  std::vector<SteadyLoop> loops = all_loops(false);
+  loops.push_back(divided_learning());
+  return loops;
+}
 
 std::vector<SteadyLoop> brief_learning_loops() { return all_loops(true); }
 

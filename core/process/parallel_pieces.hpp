@@ -61,6 +61,7 @@ inline int pieces_for(int count, double cost_each) {
 // that core's cache.
 template <typename Body>
 void parallel_pieces(int pieces, const Body& body) {
+  if (pieces == 1) return body(Piece{});
   parallel_for(pieces, [&](int index) { body(Piece{index, pieces}); });
 }
 

@@ -44,12 +44,12 @@ int pieces_of_parameters(std::size_t parameters) {
 int threads_of_a_part(int threads, int parts) { return threads / std::gcd(threads, parts); }
 
 ThreadUpdate::ThreadUpdate(Learner& learner, int shards, int threads, ThreadTeam* team)
-    : ThreadUpdate(learner, shards, UpdateThreads{.groups = threads}, team) {}
+    : ThreadUpdate(learner, shards, UpdateThreads{threads, threads}, team) {}
 
 ThreadUpdate::ThreadUpdate(Learner& learner, int shards, UpdateThreads threads, ThreadTeam* team)
     : learner_(learner),
       shards_(shards),
-      threads_(threads.threads()),
+      threads_(threads.threads),
       groups_(checked(threads.groups, shards, learner.gradient_parts())),
       rows_(threads_of_a_part(groups_, learner.gradient_parts())),
       one_barrier_(groups_ > 1 && groups_ == learner.gradient_parts() && learner.finishes_updates_late()),
@@ -58,13 +58,14 @@ ThreadUpdate::ThreadUpdate(Learner& learner, int shards, UpdateThreads threads, 
       barrier_(groups_),
       waiter_(waiter_for(threads_)),
       team_(team) {
-  if (threads.group_size < 1) throw std::invalid_argument("a group of learner threads needs at least one thread");
+  if (threads_ < groups_) throw std::invalid_argument("a group of learner threads needs at least one thread");
   divide_blocks();
   if (one_barrier_) divide_by_parts();
   for (Share& share : shares_) {
-    share.gradients = AlignedBuffer<const float*>(area(shards_, threads.group_size));
+    const int group_size = share.threads.end - share.threads.begin;
+    share.gradients = AlignedBuffer<const float*>(area(shards_, group_size));
     for (const ParameterRange range : share.ranges) share.parameters += range.size();
-    if (threads.group_size > 1) share.group = std::make_unique<ForkJoinGroup>(threads.group_size, waiter_);
+    if (group_size > 1) share.group = std::make_unique<ForkJoinGroup>(group_size, waiter_);
   }
   exchanged_bytes_ = count_exchanged_bytes();
   if (team_ == nullptr || team_->size() != threads_) team_ = &started_team_.emplace(threads_, waiter_);
@@ -77,10 +78,11 @@ ThreadUpdate::~ThreadUpdate() {
 void ThreadUpdate::divide_blocks() {
   const int parts = learner_.gradient_parts();
   const int columns = groups_ / rows_;
-  for (int thread = 0; thread < groups_; ++thread) {
-    Share& share = shares_[static_cast<std::size_t>(thread)];
-    const int column = thread / rows_;
-    const int row = thread % rows_;
+  for (int group = 0; group < groups_; ++group) {
+    Share& share = shares_[static_cast<std::size_t>(group)];
+    const int column = group / rows_;
+    const int row = group % rows_;
+    share.threads = {group * threads_ / groups_, (group + 1) * threads_ / groups_};
     share.parts = {column * parts / columns, (column + 1) * parts / columns};
     share.shards = {row * shards_ / rows_, (row + 1) * shards_ / rows_};
   }
@@ -134,7 +136,7 @@ std::size_t ThreadUpdate::count_exchanged_bytes() const {
   for (const Share& share : shares_) {
     const auto foreign_shards = static_cast<std::size_t>(shards_ - (share.shards.end - share.shards.begin));
     for (const std::size_t block : share.blocks) floats += blocks_[block].size() * foreign_shards;
-    const int readers = rows_ * (threads_ / groups_);
+    const int readers = rows_ * (share.threads.end - share.threads.begin);
     floats += share.parameters * static_cast<std::size_t>(readers - 1);
   }
   // Any thread may be the one that reads a joint block, so those count whole.
@@ -188,9 +190,8 @@ void ThreadUpdate::guard(const Phase& phase) {
 
 void ThreadUpdate::take_part(int thread) {
   enter_as_learner(thread);
-  const int group_size = threads_ / groups_;
-  Share& share = shares_[static_cast<std::size_t>(thread / group_size)];
-  if (const int member = thread % group_size; member > 0) return share.group->serve(member);
+  Share& share = *std::ranges::find_if(shares_, [thread](const Share& each) { return thread < each.threads.end; });
+  if (const int member = thread - share.threads.begin; member > 0) return share.group->serve(member);
   const LoopThreadsScope lending(share.group.get());
   run_updates(share);
   if (share.group != nullptr) share.group->dismiss();

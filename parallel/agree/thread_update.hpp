@@ -40,12 +40,10 @@ namespace prl {
 // Threads that share one part's shards, for that many threads and parts.
 int threads_of_a_part(int threads, int parts);
 
-// How threads share an update.
+// How threads share an update. Where they cannot be divided evenly, later groups are larger.
 struct UpdateThreads {
-  int groups = 1;      // each has its own parts and shards
-  int group_size = 1;  // the threads that divide one group's loops
-
-  int threads() const { return groups * group_size; }
+  int threads = 1;
+  int groups = 1;  // each has its own parts and shards, whose loops its threads divide
 };
 
 class ThreadUpdate : private LoopThreads {
@@ -80,6 +78,7 @@ class ThreadUpdate : private LoopThreads {
 
   // What a group does of an update.
   struct Share {
+    IndexRange threads;
     IndexRange parts;
     IndexRange shards;
     std::vector<std::size_t> blocks;        // whose sums it makes

@@ -78,8 +78,8 @@ def _limits(grid: Grid, records: RecordSet) -> str:
     )
     if BY_NETWORK.workers in grid.speedups:
         text += (
-            f" Learner threads (`--workers 2 {BY_NETWORK.options}`) need separate policy and value "
-            "networks, and at most halve the learning time on any number of cores."
+            f" Learner threads (`--workers 2 {BY_NETWORK.options}`) are two in these rows, so they at most "
+            "halve the learning time. `--workers auto` can use more."
         )
     return text
 

@@ -61,7 +61,7 @@ SYNCHRONOUS, PIPELINED, ASYNCHRONOUS, ALL_REDUCE = FORMS = (
     Form("all-reduce", "--agreement all-reduce", "gradients are summed: what the serial code does with as many shards"),
 )
 MESSAGES = Form("all-reduce-messages", "--agreement all-reduce", "gradients cross in MPI messages, as between hosts")
-BY_NETWORK = Form("learner-threads", "--learner-threads 2 --shards 1", "each of two networks has a thread that learns")
+BY_NETWORK = Form("learner-threads", "--learner-threads 2 --shards 1", "two threads share each update")
 
 
 @dataclass(frozen=True)

@@ -37,13 +37,12 @@ void check_auto_workers(const TrainOptions& options) {
                       term_of(c.schedule)));
   require(c.agreement == Agreement::kNone && !c.cut_stragglers,
           "--workers auto must not change the result, which depends on the number of workers with --agreement or "
-          "--cut-stragglers: omit those, and give --shards to divide the updates");
+          "--cut-stragglers: omit those, or give a number of workers");
   require(c.collect == CollectMode::kThreads || !options.given.contains("--collect"),
           fmt::format("--workers auto starts and ends threads: omit --collect {}, or give a number of workers",
                       name_of(c.collect)));
   require(!options.given.contains("--learner-threads"),
-          "--workers auto chooses the learner's threads too: omit --learner-threads, and give --shards to divide the "
-          "updates");
+          "--workers auto chooses the learner's threads too: omit --learner-threads, or give a number of workers");
   require(options.trace.empty(),
           "--trace draws a fixed set of threads, and --workers auto starts and ends them: give a number of workers");
   require(c.grain == 0 && c.balance == Balance::kNone && !options.slow_worker && c.threads_per_worker == 1 &&

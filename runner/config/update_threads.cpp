@@ -1,5 +1,7 @@
 #include "runner/config/update_threads.hpp"
 
+#include <algorithm>
+#include <array>
 #include <variant>
 
 #include "algorithms/networks/backpropagation.hpp"
@@ -13,6 +15,22 @@ bool asks_for_autograd(RuleSetting rule) {
     return static_cast<Backpropagation>(std::get<ChoiceField>(field.value).index()) == Backpropagation::kAutograd;
   }
   return false;
+}
+
+// Whether the threads of the smaller network would mostly wait for the larger one, which is large enough to divide.
+bool has_dominant_network(const RunConfiguration& c) {
+  // Two threads pass through one such network about 1.5 times as fast as one, and a thread for each network gains 1 / share.
+  constexpr double kLeastShare = 0.75;
+  constexpr double kFewestParameters = 50'000;
+  // Both of SAC's losses pass through the critics, so its parts take about equally long.
+  if (!c.network.has_value_network()) return false;
+  const NetworkLayout layout(c.network);
+  std::array<double, 2> weights{};
+  for (std::size_t stack = 0; stack < layout.stacks.size(); ++stack) {
+    for (const DenseLayer& layer : layout.stacks[stack]) weights.at(stack) += static_cast<double>(layer.weight_count());
+  }
+  const double larger = std::max(weights[0], weights[1]);
+  return larger >= kFewestParameters && larger >= kLeastShare * (weights[0] + weights[1]);
 }
 
 }  // namespace
@@ -31,8 +49,11 @@ bool can_share_whole_passes(const RunConfiguration& c, int threads) {
 
 UpdateThreads update_threads_of(const RunConfiguration& c, int threads) {
   int groups = threads;
-  while (threads % groups != 0 || !can_share_whole_passes(c, groups)) --groups;
-  return {.groups = groups, .group_size = threads / groups};
+  while (!can_share_whole_passes(c, groups)) --groups;
+  // A user who asks for one thread for each network gets that.
+  const bool may_choose = why_passes_are_whole(c).empty() && c.shards == 1 && (c.auto_workers || groups < threads);
+  if (may_choose && groups > 1 && has_dominant_network(c)) groups = 1;
+  return {threads, groups};
 }
 
 }  // namespace prl

@@ -14,7 +14,7 @@ std::string_view why_passes_are_whole(const RunConfiguration& configuration);
 // Whether each of that many threads can have the same number of whole networks and shards.
 bool can_share_whole_passes(const RunConfiguration& configuration, int threads);
 
-// Returns as many groups as can have networks and shards of their own, among which the threads are divided evenly.
+// Divides the threads into groups with networks and shards of their own, since such groups exchange the least data.
 UpdateThreads update_threads_of(const RunConfiguration& configuration, int threads);
 
 }  // namespace prl

@@ -96,7 +96,7 @@ void describe_workers(const RunConfiguration& c, ModeDescriptor& mode) {
 void check_learner_threads(const RunConfiguration& c) {
   if (can_share_whole_passes(c, c.learner_threads)) return;
   const std::string_view obstacle = why_passes_are_whole(c);
-  if (obstacle.empty() && c.learner_threads % c.shards == 0) return;
+  if (obstacle.empty() && c.learner_threads >= c.shards) return;
   const int networks = gradient_parts_of(c.rule, c.network);
   require(c.shards > 1,
           fmt::format("{}, so --shards 1 allows at most --learner-threads {}, one for each separate network; otherwise "

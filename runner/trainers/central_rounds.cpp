@@ -91,9 +91,9 @@ CentralRounds::CentralRounds(const RunConfiguration& c, const NetworkLayout& lay
 
 void CentralRounds::set_learner_threads(UpdateThreads threads) {
   const auto shards = static_cast<int>(gradients_.size());
-  learns_alone_ = threads.threads() == 1 && (workers_ > 1 || pipelined_);
+  learns_alone_ = threads.threads == 1 && (workers_ > 1 || pipelined_);
   threads_.reset();
-  if (shards == 1 && threads.threads() == 1) return;
+  if (shards == 1 && threads.threads == 1) return;
   threads_ = std::make_unique<ThreadUpdate>(*learner_, shards, threads, collector_->idle_threads());
 }
 

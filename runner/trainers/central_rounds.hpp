@@ -42,7 +42,7 @@ class CentralRounds : public RoundRunner {
   Collector& collector() { return *collector_; }
   // Between rounds, after the collector's threads have changed too, since the learner may borrow those.
   void set_learner_threads(UpdateThreads threads);
-  void set_learner_threads(int threads) { set_learner_threads(UpdateThreads{.groups = threads}); }
+  void set_learner_threads(int threads) { set_learner_threads(UpdateThreads{threads, threads}); }
 
  private:
   // What the learner goes on with.

@@ -57,6 +57,7 @@ def test_every_number_of_threads_learns_what_one_does(tmp_path, problem):
     [
         ("--shards 2 --trunk shared", "--learner-threads 6"),
         ("--shards 3 --trunk separate", "--learner-threads 12"),
+        ("--shards 2 --trunk separate", "--learner-threads 5"),
         ("--shards 1", "--learner-threads 3 --collect threads --workers 3"),
         ("--shards 1", "--learner-threads 5 --collect processes --workers 2"),
     ],
@@ -75,6 +76,12 @@ def test_a_run_resumes_with_other_threads(tmp_path, problem):
 
 def test_threads_that_a_small_update_cannot_use_stay_idle(tmp_path):
     assert working_threads(train(tmp_path, "--rounds 2 --trunk shared --learner-threads 7 --shards 1")) == 1
+
+
+def test_threads_share_a_network_that_dwarfs_the_other(tmp_path):
+    """With a group for each network, the policy's would have too little work for its eight threads."""
+    options = f"{ROUNDS} --minibatch 411 --trunk separate --hidden 4 --value-hidden 301,210"
+    assert working_threads(train(tmp_path, options, "--learner-threads 16 --shards 1")) == 16
 
 
 def test_an_lstm_keeps_a_thread_for_each_network_and_says_why(tmp_path):
