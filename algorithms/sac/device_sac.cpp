@@ -112,11 +112,7 @@ class AutogradSacLearner : public Learner {
 
 class ResidentSacLearner final : public AutogradSacLearner {
  public:
-  ResidentSacLearner(const NetworkLayout& layout, const SacSetting& setting, const LearnerPlan& plan,
-                     LearnerStorage storage)
-      : AutogradSacLearner(layout, setting, plan, std::move(storage)),
-        buffers_(layout.buffers),
-        statistics_(buffers_.size()) {}
+  using AutogradSacLearner::AutogradSacLearner;
 
   void compute_gradient(int update, int /*shard*/) override {
     if (std::exchange(host_has_state_, false)) send_state();
@@ -124,7 +120,8 @@ class ResidentSacLearner final : public AutogradSacLearner {
     device(0).step(host().learning_rate());
     if (update + 1 < updates_due()) return;
     end_merged_updates();
-    fetch_parameters();
+    // The device's statistics of normalisation are stale, but their wrapper writes the new ones in this same update.
+    device(0).copy_parameters(parameters());
   }
 
   void apply_gradient(ParameterRange /*range*/, std::span<const float> /*gradient*/, double /*square_sum*/) override {}
@@ -153,16 +150,6 @@ class ResidentSacLearner final : public AutogradSacLearner {
     std::ranges::copy(state.second_moment, host().optimiser().second_moment().begin());
   }
 
-  // The statistics of normalisation lie between the policy and the critics, and only the host's are up to date.
-  void fetch_parameters() {
-    const std::span<float> on_host = parameters().subspan(buffers_.offset, buffers_.size());
-    std::ranges::copy(on_host, statistics_.begin());
-    device(0).copy_parameters(parameters());
-    std::ranges::copy(statistics_, on_host.begin());
-  }
-
-  BufferLayout buffers_;
-  std::vector<float> statistics_;
   bool host_has_state_ = true;  // the host's parameters, targets and moments may differ from the device's, and count
 };
 
