@@ -60,7 +60,8 @@ def test_a_modules_rows_run_and_say_why_they_do_not_without_pytorch(rows, monkey
 
 
 @pytest.mark.parametrize(
-    "pattern", ["^gpu/q_learning_swept/states:16(/|$)", "^a2c/round/gpu/", "^sac/round/gpu_learner/"]
+    "pattern",
+    ["^gpu/q_learning_swept/states:16(/|$)", "^a2c/round/gpu/", "^sac/round/gpu_learner/workers:1(/kernels:host)?$"],
 )
 def test_a_gpu_row_runs_on_the_host_and_says_why_it_does_not_on_a_device(rows, pattern):
     device, host = run_launch(select(rows, pattern), ["--benchmark_min_time=0.001"], HANG_SECONDS)["benchmarks"]
