@@ -136,3 +136,9 @@ def test_two_runs_are_compared_cell_by_cell():
     lines = comparison(matrix_of([15] * 6, [15] * 6), matrix_of([16] * 6, [25] * 6), 2).splitlines()
     assert lines[0].startswith("1 of 2 ")
     assert ["mpi" in line for line in lines] == [False, True, False, True]
+
+
+def test_an_iteration_that_averages_asynchronous_rounds_has_the_steps_of_one(rows):
+    document, _ = run_program(matching(rows, "^dqn/round/(serial/workers:1|threads_server_free/workers:2)$"), 1, 1e-6)
+    serial, asynchronous = (result["steps/s"] * result["real_time"] for result in document["benchmarks"])
+    assert asynchronous == pytest.approx(serial)

@@ -42,7 +42,13 @@ void await_first_trials(RoundRunner& rounds, TimedWindow& window) {
   }
 }
 
-// Warms up, times one round for each element of measurements.seconds, and finishes the run.
+// An asynchronous round ends with whichever rollouts arrive, so one alone may take half or twice the usual time.
+long rounds_of_an_iteration(const RunConfiguration& configuration, long iterations) {
+  constexpr long kLeastAsynchronousRounds = 4;
+  return configuration.free_running() ? (kLeastAsynchronousRounds + iterations - 1) / iterations : 1;
+}
+
+// Warms up, gives each element of measurements.seconds the time of a round, and finishes the run.
 TimedWindow run_rounds(const RunConfiguration& configuration, RoundRunner& rounds, RoundMeasurements& measurements) {
   TimedWindow window = TimedWindow::open();
   rounds.charge_step_cost(false);
@@ -51,15 +57,16 @@ TimedWindow run_rounds(const RunConfiguration& configuration, RoundRunner& round
   if (configuration.auto_workers) await_first_trials(rounds, window);
   rounds.reset_communication();
   const double cpu_seconds_before = process_cpu_seconds();
+  const long averaged = rounds_of_an_iteration(configuration, std::ssize(measurements.seconds));
   for (double& seconds : measurements.seconds) {
-    const RoundOutcome outcome = run_round(rounds);
-    seconds = outcome.seconds.total();
-    window.add_round(outcome, rounds);
+    const double seconds_before = window.seconds;
+    for (long round = 0; round < averaged; ++round) window.add_round(run_round(rounds), rounds);
+    seconds = (window.seconds - seconds_before) / static_cast<double>(averaged);
   }
-  measurements.cpu_seconds = process_cpu_seconds() - cpu_seconds_before;
+  measurements.cpu_seconds = (process_cpu_seconds() - cpu_seconds_before) / static_cast<double>(averaged);
   measurements.communication_share = moving_seconds(rounds.communication()) / window.seconds;
-  measurements.steps = window.environment_steps;
-  if (configuration.rounds > std::ssize(measurements.seconds)) run_round(rounds);
+  measurements.steps = window.environment_steps / averaged;
+  if (configuration.rounds > window.rounds) run_round(rounds);
   return window;
 }
 
@@ -137,7 +144,8 @@ bool time_iterations(benchmark::State& state, bool mpi, const std::function<void
 }
 
 bool time_rounds(benchmark::State& state, RunConfiguration configuration) {
-  configuration.rounds = static_cast<long>(state.max_iterations);
+  const auto iterations = static_cast<long>(state.max_iterations);
+  configuration.rounds = iterations * rounds_of_an_iteration(configuration, iterations);
   // These modes get an extra, untimed last round: nothing is collected during it, or all models are averaged after it.
   if (configuration.schedule != Schedule::kLockStep || configuration.gossips()) ++configuration.rounds;
   configuration.checkpoint.stop_after_all = 0;
