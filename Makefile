@@ -179,7 +179,7 @@ difference: $(python_packages)
 
 # The script calls bench-programs with what the filter needs. Named as MAKE in a recipe, it would also run under make -n.
 make_program := $(MAKE)
-bench: $(python_packages) | $(if $(filter-out bench,$(MAKECMDGOALS)),build)
+bench: $(python_packages) | $(if $(filter build reproduce test install,$(MAKECMDGOALS)),build)
 	@$(python) -m benchmarks.run_all --make $(make_program) --build $(build_dir) --filter=$(filter)
 
 bench-programs: $(build_dir)/configured.stamp

@@ -127,8 +127,9 @@ void register_table(const std::string& algorithm) {
       options.step_cost = "busy:1us";
       options.base.collect = collect;
       options.base.workers = workers;
-      const std::string mode = name_of(collect) + (collect == CollectMode::kSerial ? "_agents" : "_agents_shared");
-      register_workers(algorithm + "/round/" + mode, workers, 0, "/" + options.step_cost,
+      std::string stem = algorithm + "/round/" + name_of(collect);
+      stem += collect == CollectMode::kSerial ? "_agents" : "_agents_shared";
+      register_workers(stem, workers, 0, "/" + options.step_cost,
                        [options](benchmark::State& state) { measure_table(state, options); });
     }
   }
