@@ -49,7 +49,7 @@ class DividedLoss {
 
  private:
   static constexpr int kChunkRows = PolicyRows::kMost;
-  static constexpr double kCostOfOutput = 150.0;
+  static constexpr double kCostOfOutput = 250.0;
 
   static int chunks_of(int rows) { return (rows + kChunkRows - 1) / kChunkRows; }
 

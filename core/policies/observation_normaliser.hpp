@@ -53,8 +53,7 @@ class ObservationNormaliser {
     const float* variances = parameters + (size > 0 ? buffers_.variances_offset() : 0);
     std::transform(variances, variances + size, scales_.data(), inverse_deviation);
     const std::size_t copied = size_ - size;
-    constexpr double kCostOfValue = 16.0;
-    parallel_spans(rows, kCostOfValue * static_cast<double>(size_), [&](IndexSpan own) {
+    parallel_spans(rows, gather_cost(size_), [&](IndexSpan own) {
       for (std::size_t row = area(own.first, 1); row < area(own.end(), 1); ++row) {
         const float* from = observations + row * stride_ + copied;
         float* to = std::copy_n(from - copied, copied, rows_.data() + row * size_);

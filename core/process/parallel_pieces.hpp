@@ -47,7 +47,7 @@ inline int loop_threads() {
 // Returns how many pieces repay their hand-over to another thread, for a loop of that cost. It is at least 1.
 int pieces_worth_dividing(double cost);
 
-// Returns the cost of fetching a row of that many floats from a random place in memory.
+// Returns the cost of copying a row of that many floats, which is mostly that of reaching the row.
 constexpr double gather_cost(std::size_t floats) { return 1000.0 + 16.0 * static_cast<double>(floats); }
 
 // Returns into how many pieces a loop of `count` indices is divided, if each has that cost.
