@@ -24,7 +24,8 @@ ActorCriticTerms actor_critic_loss(const NetworkSpec& spec, const ActorCriticLos
     const std::span<const float> log_probs =
         policy.log_probs(batch.heads + first * spec.head_size, batch.actions + first * spec.action_size(), rows);
     for (std::size_t r = 0; r < log_probs.size(); ++r) d_log_probs[r] = -advantages[r] * weight;
-    float* const log_std_terms = batch.log_std_terms != nullptr ? batch.log_std_terms + first * spec.head_size : nullptr;
+    float* const log_std_terms =
+        batch.log_std_terms != nullptr ? batch.log_std_terms + first * spec.head_size : nullptr;
     const std::span<const float> entropies = policy.backward(
         d_log_probs.data(), d_entropy, d_heads + first * spec.head_size, d_log_std + deviations, log_std_terms);
     for (std::size_t r = 0; r < log_probs.size(); ++r) {

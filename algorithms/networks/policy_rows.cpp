@@ -12,8 +12,8 @@ std::span<const float> PolicyRows::log_probs(const float* heads, const float* ac
   return distribution_.log_probs(heads, actions, rows);
 }
 
-std::span<const float> PolicyRows::backward(const float* d_log_probs, float d_entropy, float* d_heads,
-                                            float* d_log_std, float* log_std_terms) {
+std::span<const float> PolicyRows::backward(const float* d_log_probs, float d_entropy, float* d_heads, float* d_log_std,
+                                            float* log_std_terms) {
   if (spec_.action_kind == ActionKind::kContinuous) {
     gaussian_backward(d_log_probs, d_entropy, d_heads, d_log_std, log_std_terms);
   } else if (spec_.action_kind == ActionKind::kMultiDiscrete) {

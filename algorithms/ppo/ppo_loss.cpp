@@ -47,9 +47,11 @@ PpoLossTerms ppo_policy_loss(const NetworkSpec& spec, const PpoLossSetting& sett
     surrogates.compute(
         policy.log_probs(batch.heads + first * spec.head_size, batch.actions + first * spec.action_size(), rows),
         batch.old_log_probs + first, batch.advantages + first, setting.clip, weight);
-    float* const log_std_terms = batch.log_std_terms != nullptr ? batch.log_std_terms + first * spec.head_size : nullptr;
-    const std::span<const float> entropies = policy.backward(
-        surrogates.d_log_probs.data(), d_entropy, d_heads + first * spec.head_size, d_log_std + deviations, log_std_terms);
+    float* const log_std_terms =
+        batch.log_std_terms != nullptr ? batch.log_std_terms + first * spec.head_size : nullptr;
+    const std::span<const float> entropies =
+        policy.backward(surrogates.d_log_probs.data(), d_entropy, d_heads + first * spec.head_size,
+                        d_log_std + deviations, log_std_terms);
     for (std::size_t r = 0; r < entropies.size(); ++r) {
       terms.policy += static_cast<double>(surrogates.losses[r]);
       terms.entropy += static_cast<double>(entropies[r] * weight);

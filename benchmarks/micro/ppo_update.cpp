@@ -24,7 +24,8 @@ namespace {
 constexpr std::uint64_t kSeed = 1;
 constexpr int kEnvironments = 16;
 
-void update(benchmark::State& state, const std::string& preset, Backpropagation backpropagation, UpdateThreads sharing) {
+void update(benchmark::State& state, const std::string& preset, Backpropagation backpropagation,
+            UpdateThreads sharing) {
   const int threads = sharing.threads;
   PresetNetwork network = make_preset_network(preset, "Pendulum-v1", kSeed);
   std::get<PpoSetting>(network.preset.setting).backpropagation = backpropagation;

@@ -272,7 +272,8 @@ void ThreadUpdate::step_share(const Share& share, std::span<const float> gradien
     for (const ParameterRange range : share.ranges) {
       const std::size_t begin = std::clamp(own_begin, before, before + range.size()) - before;
       const std::size_t end = std::clamp(own_end, before, before + range.size()) - before;
-      if (begin < end) learner_.apply_gradient({range.begin + begin, range.begin + end}, gradient, gradient_square_sum_);
+      if (begin < end)
+        learner_.apply_gradient({range.begin + begin, range.begin + end}, gradient, gradient_square_sum_);
       before += range.size();
     }
   });

@@ -113,7 +113,8 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
        "--publish-weights false is for rollout workers that run the policy of a central learner: omit --agreement and "
        "--inference"},
       count_of("threads_per_worker", c.threads_per_worker, "threads in each worker process or MPI rank"),
-      count_of("learner_threads", c.learner_threads, "threads of the central learner; with --shards 1, any number gives the serial result"),
+      count_of("learner_threads", c.learner_threads,
+               "threads of the central learner; with --shards 1, any number gives the serial result"),
       {"grain", &c.grain, "work stealing: environments that a thread takes at a time; 0 for none",
        "--grain divides the environments among synchronous threads: give --collect threads with it, and no "
        "--schedule async"},

@@ -69,7 +69,7 @@ def test_it_combines_with_shards_and_rollout_workers(tmp_path, options, mode):
 @pytest.mark.parametrize("problem", ["separate", "dqn", "sac"])
 def test_a_run_resumes_with_other_threads(tmp_path, problem):
     train(tmp_path, PROBLEMS[problem], "--learner-threads 16 --shards 1 --stop-after 1 --checkpoint saved")
-    outcome = run("train --resume saved --learner-threads 3 --record resumed.json".split(), tmp_path)
+    outcome = run(["train", "--resume", "saved", "--learner-threads", "3", "--record", "resumed.json"], tmp_path)
     assert outcome.status == 0, outcome.errors
     assert read_json(tmp_path / "resumed.json")["parameters_digest"] == digest(tmp_path, PROBLEMS[problem])
 
@@ -85,7 +85,7 @@ def test_threads_share_a_network_that_dwarfs_the_other(tmp_path):
 
 
 def test_an_lstm_keeps_a_thread_for_each_network_and_says_why(tmp_path):
-    words = "train --env CartPole-v1 --recurrent lstm --hidden 8 --epochs 1 --rounds 1 --trunk separate".split()
+    command = "train --env CartPole-v1 --recurrent lstm --hidden 8 --epochs 1 --rounds 1 --trunk separate"
     for mode in ("--learner-threads 2 --shards 1", "--workers auto"):
-        assert "an LSTM" in run([*words, *mode.split()], tmp_path).output
-    expect_usage_error(run([*words, "--learner-threads", "4", "--shards", "1"], tmp_path), "an LSTM")
+        assert "an LSTM" in run(f"{command} {mode}".split(), tmp_path).output
+    expect_usage_error(run(f"{command} --learner-threads 4 --shards 1".split(), tmp_path), "an LSTM")
