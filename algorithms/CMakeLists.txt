@@ -29,6 +29,7 @@ add_library(prl_torch_library SHARED
   ../core/process/parallel_pieces.cpp
   networks/autograd_network.cpp
   ppo/minibatch_plan.cpp
+  tensor/autograd_mlp.cpp
   tensor/cuda_libraries.cpp
   tensor/staged_rollouts.cpp
   tensor/tensor_actor_critic.cpp

@@ -44,8 +44,6 @@ struct Capabilities {
   std::string_view why_not_value = {};
   // Training a user's PyTorch module.
   std::string_view why_not_module = "it works on the layers of prl's own networks";
-  // Learning with --device cuda.
-  std::string_view why_not_device = {};
 };
 
 // What one learner gets in a round.

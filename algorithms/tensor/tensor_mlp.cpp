@@ -39,4 +39,16 @@ torch::Tensor TensorMlp::forward(const torch::Tensor& inputs) const {
   return apply(head, x);
 }
 
+torch::Tensor TensorMlp::tangent(const torch::Tensor& inputs, const TensorMlp& direction) const {
+  const torch::NoGradGuard no_gradient;
+  torch::Tensor x = inputs;
+  torch::Tensor change = direction.apply(0, x);
+  for (std::size_t layer = 1; layer < layers_.size(); ++layer) {
+    x = activated(apply(layer - 1, x));
+    const torch::Tensor slope = activation_ == Activation::kTanh ? 1.0 - x.square() : x.sign();
+    change = torch::addmm(direction.apply(layer, x), change * slope, layers_[layer].weight);
+  }
+  return change;
+}
+
 }  // namespace prl

@@ -18,6 +18,11 @@ class TensorMlp {
 
   // Returns y, [rows][head.outputs].
   torch::Tensor forward(const torch::Tensor& inputs) const;
+  // Returns the change of y along the parameters of `direction`, which has the same layout.
+  torch::Tensor tangent(const torch::Tensor& inputs, const TensorMlp& direction) const;
+
+  // The hidden layers, and then the head.
+  const std::vector<TensorNetwork::Layer>& layers() const { return layers_; }
 
  private:
   torch::Tensor apply(std::size_t layer, const torch::Tensor& x) const;

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "algorithms/networks/differentiable_network.hpp"
+#include "algorithms/networks/mlp_passes.hpp"
 #include "algorithms/registry.hpp"
 #include "algorithms/tensor/staged_rollouts.hpp"
 #include "algorithms/tensor/tensor_learner.hpp"
@@ -27,7 +28,8 @@ struct TorchLibrary {
   std::unique_ptr<StagedRollouts> (*make_staged_rollouts)(const NetworkLayout& layout, const LearnerPlan& plan);
   // The library cannot link the program's accounts, so it is told where to report its copies.
   void (*set_copy_listener)(CopyListener listener);
-  // As make_tensor_sac().
+  // As make_autograd_mlp() and make_tensor_sac().
+  std::unique_ptr<MlpPasses> (*make_autograd_mlp)(const NetworkLayout& layout, const MlpLayout& mlp);
   std::unique_ptr<TensorSac> (*make_tensor_sac)(const NetworkLayout& layout, const SacSetting& setting, int rows);
 };
 

@@ -17,7 +17,7 @@ struct TrpoLearner::Shard {
         samples(layout.spec, rows),
         normaliser(layout, rows, layout.spec.sample_size()),
         region(layout, samples, rows, total_rows),
-        values({layout.stacks.back(), layout.value_head}, layout.spec.activation, plan.most_rows()),
+        values(make_mlp_passes(layout, {layout.stacks.back(), layout.value_head}, plan.most_rows())),
         order(area(rows, epochs)),
         inputs(area(plan.most_rows(), layout.spec.observation_size)),
         d_values(area(plan.most_rows(), 1)) {}
@@ -28,7 +28,7 @@ struct TrpoLearner::Shard {
   ObservationNormaliser normaliser;
   const float* all_inputs = nullptr;  // the normalised observations of all samples
   TrustRegion region;
-  Mlp values;
+  std::unique_ptr<MlpPasses> values;
   std::vector<int> order;
   AlignedBuffer<float> inputs;
   AlignedBuffer<float> d_values;
@@ -114,14 +114,14 @@ void TrpoLearner::value_gradient(int update, Shard& shard, std::span<float> resu
   const std::span<const int> rows = minibatches_.part(shard.order, update, shard.index);
   float* input = shard.inputs.data();
   for (const int row : rows) input = std::copy_n(shard.all_inputs + area(row, size), size, input);
-  const float* values = shard.values.forward(theta, shard.inputs.data(), static_cast<int>(rows.size()));
+  const float* values = shard.values->forward(theta, shard.inputs.data(), static_cast<int>(rows.size()));
   const float weight = 2.0F / static_cast<float>(minibatches_.total_rows(update));
   for (std::size_t r = 0; r < rows.size(); ++r) {
     const float error = values[r] - shard.samples.returns[area(rows[r], 1)];
     shard.d_values[r] = weight * error;
     shard.squared_errors += static_cast<double>(error * error);
   }
-  shard.values.backward(theta, shard.d_values.data(), result);
+  shard.values->backward(theta, shard.d_values.data(), result);
 }
 
 void TrpoLearner::apply_gradient(ParameterRange range, std::span<const float> gradient,

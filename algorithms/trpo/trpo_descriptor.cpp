@@ -96,8 +96,7 @@ Descriptor describe(const TrpoSetting& /*setting*/) {
                            .why_not_compressed = "conjugate gradient and the line search need exact sums",
                            .why_not_partial_rounds = "its batch has a fixed size",
                            .why_not_sde = "",
-                           .why_not_reset_steps = "its batch has a fixed size",
-                           .why_not_device = "its Fisher products have no version for LibTorch"}};
+                           .why_not_reset_steps = "its batch has a fixed size"}};
 }
 
 }  // namespace prl

@@ -16,7 +16,7 @@ TrustRegion::TrustRegion(const NetworkLayout& layout, const SampleColumns& sampl
       masked_heads_(area(rows, mask_.size())),
       rows_(rows),
       weight_(1.0F / static_cast<float>(total_rows)),
-      network_({layout.stacks.front(), layout.policy_head}, spec_.activation, rows),
+      network_(make_mlp_passes(layout, {layout.stacks.front(), layout.policy_head}, rows)),
       deviations_(layout, rows),
       first_heads_(area(rows, spec_.head_size)),
       first_log_stds_(spec_.sde ? first_heads_.size() : layout.log_std_count),
@@ -25,13 +25,13 @@ TrustRegion::TrustRegion(const NetworkLayout& layout, const SampleColumns& sampl
       d_heads_(first_heads_.size()) {}
 
 void TrustRegion::forward(const float* parameters) {
-  heads_ = network_.forward(parameters, inputs_, rows_);
+  heads_ = network_->forward(parameters, inputs_, rows_);
   if (spec_.masked) {
     std::copy_n(heads_, masked_heads_.size(), masked_heads_.data());
     mask_heads(mask_, samples_.observations.data(), rows_, masked_heads_.data());
     heads_ = masked_heads_.data();
   }
-  log_stds_ = deviations_.forward(parameters, network_.features(), rows_);
+  log_stds_ = deviations_.forward(parameters, network_->features(), rows_);
 }
 
 double TrustRegion::gradient(const float* parameters, std::span<float> result) {
@@ -58,7 +58,7 @@ double TrustRegion::gradient(const float* parameters, std::span<float> result) {
     }
   }
   deviations_.backward(result);
-  network_.backward(parameters, d_heads_.data(), result);
+  network_->backward(parameters, d_heads_.data(), result);
   std::size_t n = 0;
   for (int row = 0; row < rows_; ++row) {
     for (const int count : counts_) {
@@ -73,7 +73,7 @@ double TrustRegion::gradient(const float* parameters, std::span<float> result) {
 }
 
 void TrustRegion::fisher_product(const float* parameters, const float* v, std::span<float> result) {
-  network_.tangent(parameters, v, d_heads_.data());
+  network_->tangent(parameters, v, d_heads_.data());
   std::size_t begin = 0;
   for (int row = 0; row < rows_; ++row) {
     for (const int count : counts_) {
@@ -89,7 +89,7 @@ void TrustRegion::fisher_product(const float* parameters, const float* v, std::s
   const float factor = 2.0F * weight_ * (spec_.sde ? 1.0F : static_cast<float>(rows_));
   for (std::size_t n = 0; n < first_log_stds_.size(); ++n) d_log_stds[n] = factor * change[n];
   deviations_.backward(result);
-  network_.backward(parameters, d_heads_.data(), result);
+  network_->backward(parameters, d_heads_.data(), result);
 }
 
 // The KL divergence is summed in double precision, because it is a small difference of large terms.

@@ -9,10 +9,12 @@
 // gSDE, J treats the features in the deviations as constants; D does not.
 #pragma once
 
+#include <memory>
 #include <span>
 #include <vector>
 
 #include "algorithms/networks/mlp.hpp"
+#include "algorithms/networks/mlp_passes.hpp"
 #include "algorithms/networks/policy_deviations.hpp"
 #include "algorithms/returns/advantage_samples.hpp"
 
@@ -48,7 +50,7 @@ class TrustRegion {
   AlignedBuffer<float> masked_heads_;
   int rows_;
   float weight_;
-  Mlp network_;
+  std::unique_ptr<MlpPasses> network_;
   PolicyDeviations deviations_;
   const float* heads_ = nullptr;
   const float* log_stds_ = nullptr;

@@ -13,7 +13,6 @@
 #include <utility>
 #include <vector>
 
-#include "algorithms/descriptor.hpp"
 #include "benchmarks/micro/round_matrix.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/timed_rounds.hpp"
@@ -113,9 +112,7 @@ void register_algorithm(const std::string& algorithm) {
   }
   TrainOptions on_gpu = serial;
   on_gpu.base.device = Device::kCuda;
-  if (descriptor_of(default_setting(algorithm)).capabilities.why_not_device.empty()) {
-    register_gpu(algorithm + "/round/gpu_learner", on_gpu, suffix);
-  }
+  register_gpu(algorithm + "/round/gpu_learner", on_gpu, suffix);
   register_auto(serial, suffix);
 }
 

@@ -59,10 +59,6 @@ void register_gpu(const std::string& stem, TrainOptions options, const std::stri
     options.base.gpu_kernels = kernels;
     register_workers(
         stem, 1, 0, suffix + (kernels == GpuKernels::kHost ? "/kernels:host" : ""), [options](benchmark::State& state) {
-          const std::string_view refusal =
-              descriptor_of(default_setting(options.algorithm)).capabilities.why_not_device;
-          if (options.base.device == Device::kCuda && !refusal.empty())
-            return skip_as_not_run(state, std::string(refusal));
           // A child process probes the GPU, since the driver starts threads, after which forking is unsafe.
           try {
             measure_in_child(

@@ -74,7 +74,7 @@ std::vector<float> change_of_round(const RuleSetting& rule, Device device) {
 }  // namespace
 
 void check_learners(const Place& place, Report& report) {
-  for (const std::string algorithm : {"reinforce", "sac", "ippo", "mappo"}) {
+  for (const std::string algorithm : {"reinforce", "sac", "trpo", "ippo", "mappo"}) {
     const RuleSetting rule = default_setting(algorithm);
     const std::vector<float> seen = change_of_round(rule, place.host ? Device::kEmulated : Device::kCuda);
     const double apart = relative_distance(seen, change_of_round(rule, Device::kCpu));

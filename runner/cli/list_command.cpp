@@ -6,7 +6,6 @@
 #include <set>
 #include <string_view>
 
-#include "algorithms/descriptor.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/platform/cuda_driver.hpp"
 #include "envs/mujoco/tasks.hpp"
@@ -281,7 +280,6 @@ void print_matrix() {
     });
   }
   print_row("--device cuda", rule_names(), [](std::string_view algorithm, CollectMode collect) {
-    if (!descriptor_of(default_setting(algorithm)).capabilities.why_not_device.empty()) return false;
     return collect != CollectMode::kGpu && find_cell(std::string(algorithm), {.collect = collect}).available;
   });
   fmt::print("\n  {:<17} {}\n", "", fmt::join(tabular_rule_names(), " "));

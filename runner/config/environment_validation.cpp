@@ -49,9 +49,6 @@ void validate_environment(const RunConfiguration& c) {
   require(!info.image || !c.network.sde,
           "a convolutional network has no state-dependent exploration: give --sde false");
   if (c.network.device != Device::kCpu) {
-    const std::string_view obstacle = descriptor_of(c.rule).capabilities.why_not_device;
-    require(obstacle.empty(),
-            fmt::format("{} learns only on the CPU, because {}: omit --device cuda", c.algorithm(), obstacle));
     require(!c.network.sde, "--device cuda has no state-dependent exploration: give --sde false");
     require(
         !mode.central_learner || c.learner_threads <= c.shards,

@@ -21,6 +21,8 @@ TRUNCATED = "--env Pendulum-v1 --envs 2 --steps-per-round 500"
 PROCESSES = "--collect processes --workers 2"
 SAC = "--algorithm sac --env Pendulum-v1"
 REINFORCE = "--algorithm reinforce --env CartPole-v1"
+# With less damping, conjugate gradient magnifies rounding so much that one shard and two differ on the CPU too.
+TRPO = "--algorithm trpo --cg-steps 5 --cg-damping 0.1 --sde false"
 SPREAD = "--env simple_spread_v4 --minibatch 256"
 AIM = f"--env py:{ROOT}/tests/support/user_envs.py:Aim"
 REWARD_TO_GO = "--returns reward-to-go --gamma 0.99 --normalise-advantages true"
@@ -70,8 +72,10 @@ def assert_same_learning(folder, record, expected):
         (f"--algorithm mappo {SPREAD} {PROCESSES} --inference learner", "autograd"),
         # Most of these agents have left, so some minibatches are empty.
         (f"--algorithm mappo {LEAVERS} --env-arg length=50 --minibatch 16 --shards 8", "autograd"),
+        (f"{TRPO} --env Pendulum-v1 {NORMALISED} {PROCESSES} --inference learner", "autograd"),
+        (f"{TRPO} --env CartPole-v1 --activation relu --collect mpi --workers 2 --agreement all-reduce", "autograd"),
     ],
-    ids=range(23),
+    ids=range(25),
 )
 def test_device_cuda_learns_what_the_cpu_learns(tmp_path, options, learner):
     expected = train(tmp_path, options, RUN, "--save-policy cpu")
@@ -144,6 +148,7 @@ def test_sac_sends_only_its_batches_between_updates(tmp_path):
         f"--algorithm ippo {SPREAD}",
         f"--algorithm mappo {SPREAD}",
         f"{SAC} --shards 2",
+        f"{TRPO} --env CartPole-v1",
     ],
 )
 def test_every_copy_of_weights_samples_and_gradients_is_counted(tmp_path, options):
@@ -163,8 +168,9 @@ def test_every_copy_of_weights_samples_and_gradients_is_counted(tmp_path, option
         (f"--algorithm sac {AIM} --preset fast --learning-starts 128 --steps 384 --temperature 0.02", -0.05),
         (f"--algorithm ippo {LEAVERS} --hidden 16 --envs 8 --steps-per-round 256 --steps 2048 --minibatch 64", 1.9),
         (f"--algorithm mappo {LEAVERS} --hidden 16 --envs 8 --steps-per-round 256 --steps 2048 --minibatch 64", 1.9),
+        ("--algorithm trpo --env CartPole-v1 --hidden 16 --epochs 2 --rounds 12", 100),
     ],
-    ids=range(4),
+    ids=range(5),
 )
 def test_a_small_task_is_learned_on_the_device(tmp_path, options, least_return):
     words = f"train {options} --device cuda --final-episodes 20 --progress none --record run.json".split()
@@ -174,7 +180,7 @@ def test_a_small_task_is_learned_on_the_device(tmp_path, options, least_return):
 
 
 def test_the_first_run_on_a_gpu_checks_the_learners():
-    wanted = {f"check/{algorithm}_learner_64x64" for algorithm in ("reinforce", "sac", "ippo", "mappo")}
+    wanted = {f"check/{algorithm}_learner_64x64" for algorithm in ("reinforce", "sac", "trpo", "ippo", "mappo")}
     with subprocess.Popen([FOLDER / "gpu_learning"], stderr=subprocess.PIPE, text=True) as child:
         # The later rows have a GPU's sizes, which would take the CPU hours.
         rows = (json.loads(line) for line in child.stderr if "_learner_" in line)
@@ -207,8 +213,9 @@ def test_a_backward_pass_runs_in_a_thread_with_a_cuda_context(tmp_path):
         (REINFORCE, "autograd"),
         (f"--algorithm ippo {SPREAD}", "autograd"),
         (f"--algorithm mappo {SPREAD}", "autograd"),
+        (f"{TRPO} --env CartPole-v1", "autograd"),
     ],
-    ids=range(6),
+    ids=range(7),
 )
 def test_a_checkpoint_goes_on_with_either_device(tmp_path, options, learner):
     def resume(*more):

@@ -97,9 +97,8 @@ def test_advice_is_given_for_images(monkeypatch):
         (f"{NOISE} --device cuda --collect processes --workers 2 --agreement all-reduce", "forked"),
         (f"{NOISE} --backpropagation flat --device cuda", "convolutions"),
         (f"{NOISE} --collect mpi --workers 2 --steps-per-round 800000", "MPI message"),
-        ("--device cuda --algorithm trpo", "only on the CPU"),
     ],
-    ids=range(11),
+    ids=range(10),
 )
 def test_what_cannot_work_is_refused_before_training(tmp_path, options, named):
     expect_usage_error(run(["train", *options.split()], tmp_path), named)
