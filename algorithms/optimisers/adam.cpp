@@ -5,6 +5,7 @@
 #include "algorithms/optimisers/decaying_average.hpp"
 #include "algorithms/optimisers/shared_step.hpp"
 #include "core/numerics/float_math.hpp"
+#include "core/numerics/loop_hints.hpp"
 
 namespace prl {
 namespace {
@@ -36,12 +37,23 @@ void adam_step(std::span<float> parameters, std::span<float> first_moment, std::
   float* __restrict m = first_moment.data();
   float* __restrict v = second_moment.data();
   const std::size_t count = parameters.size();
-  for (std::size_t i = 0; i < count; ++i) {
+  const auto step = [&](std::size_t i) {
     const float scaled = scale * g[i];
     m[i] = decaying_average(beta1, m[i], (1.0F - beta1) * scaled);
     v[i] = decaying_average(beta2, v[i], (1.0F - beta2) * scaled * scaled);
     theta[i] -= step_size * m[i] / multiply_add(std::sqrt(v[i]), inverse_root, epsilon);
+  };
+  // Other learner threads have read the parameters. Claiming their cache lines early hides that wait behind the divisions.
+  constexpr std::size_t kLine = kCacheLineBytes / sizeof(float);
+  constexpr std::size_t kAhead = 32 * kLine;
+  std::size_t first = 0;
+  for (; first + kAhead < count; first += kLine) {
+    __builtin_prefetch(theta + first + kAhead, 1);
+    PRL_INDEPENDENT_ITERATIONS
+    for (std::size_t k = 0; k < kLine; ++k) step(first + k);
   }
+  PRL_INDEPENDENT_ITERATIONS
+  for (; first < count; ++first) step(first);
 }
 
 }  // namespace
