@@ -130,6 +130,8 @@ def _stored_speedups(samples: Path, picture: str = "") -> tuple[Matrix, str, int
     from benchmarks.matrix_figure import origin_of, speedups
     from plots.records.archive import unpacked
 
+    if samples.suffix == ".json":
+        raise BenchmarkError(f"{samples} is one program's file: give its folder, {samples.parent}")
     try:
         with unpacked(samples) as files:
             document = json.loads((files / "training_round.json").read_text(encoding="utf-8"))

@@ -82,6 +82,8 @@ def _table(rows: Sequence[tuple[str, ...]], columns: Sequence[int]) -> str:
     filled = [line for line in rows if any(line[column] for column in columns)]
     cells = [[line[column] for column in (0, *columns)] for line in (*header, *filled)]
     flush_right = [at for at, title in enumerate(cells[len(header) - 1]) if at > 0 and title]
+    if list(columns) == [len(_HEADER[1]) - 1]:
+        cells[0][1] = "remark"
     return text_table(cells, flush_right, len(header))
 
 

@@ -75,8 +75,10 @@ void print_chosen_threads(const RunConfiguration& c, const TrainingResult& resul
   std::map<ThreadCounts, long> rounds_with;
   for (const ThreadChange& change : result.thread_changes) rounds_with[change.threads] += change.rounds;
   const auto [usual, rounds] = *std::ranges::max_element(rounds_with, {}, [](const auto& use) { return use.second; });
+  // The map is ordered by the rollout threads, which exceed the configuration's where steps block.
+  const int most_collecting = std::max(c.workers, rounds_with.rbegin()->first.collecting);
   fmt::print("  threads     {} of {} for rollouts and {} of {} for learning, in {} of {} rounds\n", usual.collecting,
-             std::max(c.workers, usual.collecting), usual.learning, c.learner_threads, rounds, result.counted_rounds());
+             most_collecting, usual.learning, c.learner_threads, rounds, result.counted_rounds());
   const double learning_share = result.sum().learn / result.sum().total();
   if (usual.learning < c.learner_threads || learning_share < 0.5 || !could_use_twice_the_shards(c)) return;
   fmt::print(

@@ -127,6 +127,8 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
       take(mode, std::string(field.name), option_name(field.name), options);
     for (const char* key : kBesideMode) take(mode, key, option_name(key), options);
     if (mode.value("shared_evaluation", false)) options.erase("--evaluation-threads");
+    const bool leaves_gpu = typed.contains("--device") && plain_words(typed.at("--device")) == "cpu";
+    if (leaves_gpu && mode.value("collect", "") != "gpu") options.erase("--gpu-kernels");
     // The threads of --workers auto follow the machine on which the run goes on.
     const bool asks_for_auto = typed.contains("--workers") && plain_words(typed.at("--workers")) == "auto";
     if (mode.value("auto_workers", false) || (asks_for_auto && settings.value("/agreement", "") == "none")) {

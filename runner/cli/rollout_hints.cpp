@@ -17,12 +17,15 @@ constexpr double kLargeShare = 0.5;
 // Each worker may start an interpreter, which takes memory.
 constexpr int kMostAdvisedWorkers = 32;
 
-// The most environments up to `most` that can share the steps of a round evenly. These may be the run's own.
-int most_environments(const RunConfiguration& c, int most) {
+// The options for more environments than the run has, and at most `most`, which must share a round evenly.
+std::string options_with_environments(const RunConfiguration& c, int most) {
+  const bool counts_episodes = c.episodes_per_round() > 0;
+  const int round = counts_episodes ? c.episodes_per_round() : c.steps_per_round;
   for (int count = most; count > c.environments; --count) {
-    if (c.steps_per_round % count == 0) return count;
+    if (round % count == 0) return fmt::format("--envs {}", count);
   }
-  return c.environments;
+  const int longer_round = (round / most + 1) * most;
+  return fmt::format("--envs {} {} {}", most, counts_episodes ? "--episodes" : "--steps-per-round", longer_round);
 }
 
 std::string options_with_workers(const RunConfiguration& c, int workers, int learner_threads) {
@@ -63,12 +66,12 @@ void print_rollout_hint(const RunConfiguration& c, const TrainingResult& result,
     return;
   }
   const int cores = describe_machine().cores_of_process / c.module.threads;
-  const int environments = most_environments(c, blocked ? std::max(cores, 2) : cores);
-  if (usual.collecting < c.environments || environments == c.environments) return;
+  const int most = blocked ? std::max(cores, 2) : cores;
+  if (usual.collecting < c.environments || most <= c.environments) return;
   fmt::print(
-      "  envs        collecting took {:.0f} % of the time, and --envs {} would let more threads share it;\n"
+      "  envs        collecting took {:.0f} % of the time, and {} would let more threads share it;\n"
       "              that may be faster, but gives other parameters\n",
-      100 * share, environments);
+      100 * share, options_with_environments(c, most));
 }
 
 }  // namespace prl

@@ -56,7 +56,7 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
       {"collect", choice_of(c.collect, kCollectNames), "where environments are stepped [serial]"},
       {"gpu_kernels", choice_of(c.gpu_kernels, kKernelNames),
        "where the kernels of --collect gpu or --device cuda run; host emulates them on the CPU [device]",
-       "--gpu-kernels says where the kernels of --collect gpu run: give both or none"},
+       "--gpu-kernels says where the kernels of --collect gpu run, or those of --device cuda: give one of these too"},
       {.name = "gpu_learner",
        .value = choice_of(c.gpu_learner, kGpuLearnerNames),
        .description = "learner of --collect gpu: LibTorch on the device without a copy (in-place), the CPU "
@@ -114,7 +114,7 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
        "--inference"},
       count_of("threads_per_worker", c.threads_per_worker, "threads in each worker process or MPI rank"),
       count_of("learner_threads", c.learner_threads,
-               "threads of the central learner; with --shards 1, any number gives the serial result"),
+               "threads of the central learner; with --shards 1, they give the serial result"),
       {"grain", &c.grain, "work stealing: environments that a thread takes at a time; 0 for none",
        "--grain divides the environments among synchronous threads: give --collect threads with it, and no "
        "--schedule async"},

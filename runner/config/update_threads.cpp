@@ -36,10 +36,10 @@ bool has_dominant_network(const RunConfiguration& c) {
 }  // namespace
 
 std::string_view why_passes_are_whole(const RunConfiguration& c) {
-  if (c.network.module != nullptr) return "prl cannot divide the passes of your own module among threads";
+  if (c.network.module != nullptr) return "threads cannot divide the passes of your own module";
   if (c.network.device != Device::kCpu) return "the GPU computes the gradients";
-  if (c.network.recurrent) return "prl cannot divide the passes of an LSTM among threads";
-  if (asks_for_autograd(c.rule)) return "prl cannot divide the passes of --backpropagation autograd among threads";
+  if (c.network.recurrent) return "threads cannot divide the passes of an LSTM";
+  if (asks_for_autograd(c.rule)) return "threads cannot divide the passes of --backpropagation autograd";
   return "";
 }
 

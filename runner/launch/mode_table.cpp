@@ -98,10 +98,9 @@ void check_learner_threads(const RunConfiguration& c) {
   const std::string_view obstacle = why_passes_are_whole(c);
   if (obstacle.empty() && c.learner_threads >= c.shards) return;
   const int networks = gradient_parts_of(c.rule, c.network);
-  require(c.shards > 1,
-          fmt::format("{}, so --shards 1 allows at most --learner-threads {}, one for each separate network; otherwise "
-                      "omit --shards, which divides each minibatch and changes the rounding",
-                      obstacle, networks));
+  require(c.shards > 1, fmt::format("{}, so --shards 1 allows at most --learner-threads {} for this network; otherwise "
+                                    "omit --shards, which divides each minibatch and changes the rounding",
+                                    obstacle, networks));
   throw UsageError(fmt::format("{} learner threads cannot share {} shards evenly: give a multiple of {} as --shards",
                                c.learner_threads, c.shards, threads_of_a_part(c.learner_threads, networks)));
 }

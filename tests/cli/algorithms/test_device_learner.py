@@ -255,3 +255,9 @@ def test_a_preset_with_one_environment_gets_one_for_each_worker(tmp_path):
 )
 def test_what_the_gpu_cannot_do_is_refused(tmp_path, options, named):
     expect_usage_error(run(["train", "--envs", str(ENVIRONMENTS), *options.split()], tmp_path, program=STAND_IN), named)
+
+
+def test_a_run_that_emulated_the_gpu_resumes_on_the_cpu(tmp_path):
+    train(tmp_path, "--rounds 2 --stop-after 1 --device cuda --gpu-kernels host --checkpoint saved")
+    outcome = run(["train", "--resume", "saved", "--device", "cpu"], tmp_path)
+    assert outcome.status == 0, outcome.errors

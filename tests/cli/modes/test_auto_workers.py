@@ -113,6 +113,20 @@ def test_the_summary_names_more_environments_where_they_limit_the_threads(tmp_pa
 
 
 @pytest.mark.parametrize(
+    "options",
+    [
+        "--algorithm sac --steps 3 --step-cost wait:50ms",
+        "--algorithm reinforce --env CartPole-v1 --episodes 3 --rounds 1 --step-cost wait:3ms",
+    ],
+)
+def test_the_advised_environments_can_share_a_round(tmp_path, options):
+    command = f"train {options} --hidden 8 --final-episodes 0 --workers auto".split()
+    outcome = run([*command, "--envs", "1"], tmp_path, environment=TWO_CORES)
+    advised = re.search(r"and (--envs 2.*) would", outcome.output)
+    assert run([*command, *advised[1].split()], tmp_path).status == 0
+
+
+@pytest.mark.parametrize(
     ("options", "cause"),
     [
         ("--collect mpi", "--collect"),
