@@ -131,7 +131,7 @@ def _stored_speedups(samples: Path, picture: str = "") -> tuple[Matrix, str, int
     from plots.records.archive import unpacked
 
     if samples.suffix == ".json":
-        raise BenchmarkError(f"{samples} is one program's file: give its folder, {samples.parent}")
+        raise BenchmarkError(f"{samples} is no folder or archive: give the one that holds training_round.json")
     try:
         with unpacked(samples) as files:
             document = json.loads((files / "training_round.json").read_text(encoding="utf-8"))
