@@ -173,7 +173,7 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
     core/policies/network_layout.cpp core/policies/output_head.cpp
     core/policies/policy_kernel.cpp core/process/torch_symbol.cpp core/process/installed_file.cpp core/numerics/transpose.cpp algorithms/optimisers/adam.cpp algorithms/networks/flat_network.cpp
     algorithms/networks/dense_passes.cpp algorithms/networks/lstm_passes.cpp core/policies/lstm.cpp core/policies/image_encoder.cpp
-    parallel/transport/codec/half_codec.cpp)
+    algorithms/networks/hidden_layers.cpp core/process/parallel_pieces.cpp parallel/transport/codec/half_codec.cpp)
   list(TRANSFORM prl_kernel_sources PREPEND ${CMAKE_SOURCE_DIR}/)
   add_executable(kernel_results_native core/kernel_results.cpp)
   target_link_libraries(kernel_results_native PRIVATE prl_algorithms prl_parallel)
