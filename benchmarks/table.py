@@ -14,7 +14,7 @@ _NOT_RUN = "not run: "  # benchmarks/micro/support/harness.hpp
 _NEEDS_MPIRUN = "runs under mpirun"  # as released programs say it
 _LOSSES = ("serial", "uneven", "transfer", "synchronisation")
 _LEAST_LOSS = 0.005
-_LEAST_REMARK = 20
+_LEAST_REMARK = len("oversubscribed")
 COLUMNS = 100
 _ADDED_BY_THE_LIBRARY = re.compile(r"(/iterations:\d+)?(/(manual|real|process)_time)*(?=(/threads:\d+)?$)")
 
