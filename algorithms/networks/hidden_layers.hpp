@@ -33,7 +33,7 @@ inline BlockRows rows_of_piece(Piece piece, IndexSpan block) {
   return {{block.first + own.first, own.count}, own.first};
 }
 
-// Its own cache lines keep the threads of two networks apart.
+// Each stack has its own cache lines, which keeps the threads of two networks apart.
 class alignas(kCacheLineBytes) HiddenLayers {
  public:
   struct Capacity {

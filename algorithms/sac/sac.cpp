@@ -113,7 +113,7 @@ void SacLearner::draw_noise(int shard, int part, std::span<float> noise) const {
   const auto stream = static_cast<std::uint32_t>(2 * (plan_.shards.first + shard) + part);
   const PhiloxBlock start =
       first_counter(RandomPurpose::kPolicyNoise, stream, static_cast<std::uint64_t>(adam_.updates()));
-  // These are the draws of Rng::normal(). Each block of the stream gives two, so threads can begin at any pair.
+  // The noise equals the draws of Rng::normal(). A block of the stream gives two, so threads can begin at any pair.
   constexpr double kCostOfPair = 1500.0;
   parallel_spans(static_cast<int>((noise.size() + 1) / 2), kCostOfPair, [&](IndexSpan pairs) {
     for (int pair = pairs.first; pair < pairs.end(); ++pair) {

@@ -45,7 +45,7 @@ class TensorSac {
 
   virtual void copy_gradient(std::span<float> to) const = 0;
   virtual void copy_parameters(std::span<float> to) const = 0;
-  // For checkpoints.
+  // Checkpoints use what follows.
   virtual void copy_state(std::span<float> targets, TensorOptimiserState& optimiser) const = 0;
 
   // The sums cover the gradients since the last clear_sums().
