@@ -249,11 +249,11 @@ $(packages): tools/system_packages.sh
 	@tools/python_environment.sh .venv $< $(setup_log) "Ray, for the PPO report's own program (about 80 MB)" && touch $@ \
 	  || echo "setup: going on without Ray; the rows that need it will read 'not run'" >&2
 
-.venv/requirements-lint.stamp: requirements-lint.txt tools/python_environment.sh | .venv/requirements.stamp
+.venv/requirements-lint.stamp: tools/requirements-lint.txt tools/python_environment.sh | .venv/requirements.stamp
 	@tools/python_environment.sh .venv $< $(setup_log) "the linters"
 	@touch $@
 
-.venv/requirements-docs.stamp: requirements-docs.txt tools/python_environment.sh | .venv/requirements.stamp
+.venv/requirements-docs.stamp: docs/requirements-docs.txt tools/python_environment.sh | .venv/requirements.stamp
 	@tools/python_environment.sh .venv $< $(setup_log) "Sphinx, for the manual"
 	@touch $@
 

@@ -18,11 +18,11 @@ highlight_language = "text"
 extensions = ["myst_parser"]
 myst_heading_anchors = 4
 root_doc = "README"
-include_patterns = ["*.md", "docs/*.md", "results/README.md", "results/reference/**.md"]
+include_patterns = ["README.md", ".github/*.md", "docs/*.md", "results/README.md", "results/reference/**.md"]
 # The manual links to notes that lie beside the code.
 include_patterns += ["*/README.md"]
 include_patterns += [f"{folder}/**README.md" for folder in ("core", "experiments", "parallel", "tests")]
-exclude_patterns = [".*", "build*", "tests/released/*/**"]
+exclude_patterns = [".cache", ".git", ".pytest_cache", ".venv*", "build*", "tests/released/*/**"]
 
 
 def _navigation(_: object, page: str, source: list[str]) -> None:

@@ -9,7 +9,7 @@ tools=$PWD/build/wheel-tools
 log=build/setup.log
 mkdir -p build
 tools/system_packages.sh "$log"
-tools/python_environment.sh "$tools" requirements-wheel.txt "$log" auditwheel
+tools/python_environment.sh "$tools" tools/requirements-wheel.txt "$log" auditwheel
 
 unrepaired=$(mktemp -d)
 trap 'rm -rf "$unrepaired"' EXIT

@@ -26,7 +26,7 @@ GCC_ONLY = re.compile(r' (-include ("[^"]*|\S*)cmake_pch\.hxx"?|-Winvalid-pch|--
 # With its default of 225,000 states a function, the static analyzer takes most of the time of `make lint`.
 ANALYZER_BUDGET = ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=10000")
 PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "prl" / "clang-tidy"
-LINT_SETTINGS = ("requirements-lint.txt", "tools/lint.py")
+LINT_SETTINGS = ("tools/requirements-lint.txt", "tools/lint.py")
 
 
 def git(root: Path, command: str, *words: str) -> list[str]:

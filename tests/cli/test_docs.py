@@ -9,6 +9,7 @@ import pytest
 from program import NOT_INHERITED, PRL, ROOT, read_json, run
 
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md")), *sorted(ROOT.glob("*/README.md"))]
+PAGES.append(ROOT / ".github/CONTRIBUTING.md")
 COMMANDS = [
     *re.findall(r"^`build/prl train (.*)`$", (ROOT / "docs/modes.md").read_text(), re.MULTILINE),
     *re.findall(r"(?m)^\| [^|]* \| `(--(?:algorithm|env) [^`]*)` \|", (ROOT / "docs/algorithms.md").read_text()),
