@@ -18,7 +18,7 @@ CELLS = [
     # A module needs the stand-in in its interpreter, which test_device_modules.py sets up.
     if not cell.option("network")
 ]
-SIZES = {"--envs": "16", "--steps-per-round": "64", "--minibatch": "64", "--rounds": "1", "--final-episodes": "0"}
+SIZES = {"--envs": "16", "--steps-per-round": "64", "--rounds": "1", "--final-episodes": "0"}
 
 
 @pytest.fixture(scope="module", params=["make build", "make prl"])
@@ -37,6 +37,7 @@ def test_it_trains_with_the_learner_that_it_names_or_is_left_out(tmp_path, build
     options = dict(zip(words[::2], words[1::2], strict=True))
     options.pop("--steps", None)
     options |= SIZES | {"--record": "run.json"}
+    options["--batch" if cell.option("algorithm") == "sac" else "--minibatch"] = "64"
     outcome = run(["train", *(word for pair in options.items() for word in pair)], tmp_path, program=build.program)
     planned = {name.removeprefix("--"): value for name, value in options.items()}
     if reason := gpu.why_not(build, planned):
