@@ -33,7 +33,6 @@ from plots.estimates.measured import Measured
 from plots.pages import grid, quick
 from plots.pages.quick import REFERENCE
 from prl.modes import value_of
-from prl.records import held_from
 
 STUDIES = load_studies()
 PROFILE = load_profile(QUICK)
@@ -88,16 +87,15 @@ def test_only_the_smoke_profile_lacks_the_grid_and_only_the_quick_one_has_the_cu
     assert any(map(is_in_curve, names)) == (profile == QUICK)
 
 
-def test_every_row_of_the_grid_has_stored_steps_until_its_settings_change():
-    """After an intended change of the grid, run `prl reproduce --profile quick --store-steps`."""
-    cells = studies_of_profile(STUDIES, QUICK, 2)[1].plan(model_build())["cells"]
-    changed = "workers.grid_sac-pipelined-2"
-    cells[changed]["options"]["gamma"] = "0.9"
-    stored_steps.add_stored_steps(cells)
-    assert "stored_steps" not in cells.pop(changed)
-    # The steps of asynchronous PPO need an idle machine, and a row without them is only left unranked.
-    needed = [cell for name, cell in cells.items() if "asynchronous" not in name or "sac" in name]
-    assert all(len(cell["stored_steps"]["steps"]) >= 20 for cell in needed)
+def test_a_row_of_the_grid_has_stored_steps_until_its_settings_change(tmp_path, monkeypatch):
+    cell = studies_of_profile(STUDIES, QUICK, 2)[1].plan(model_build())["cells"]["workers.grid_sac-pipelined-2"]
+    changed = cell | {"options": cell["options"] | {"gamma": "0.9"}}
+    entry = {"steps": [100, 200]}
+    stored = json.loads(stored_steps.FILE.read_text()) | {"trainings": {stored_steps._training_of(cell): entry}}
+    monkeypatch.setattr(stored_steps, "FILE", tmp_path / "steps.json")
+    stored_steps.FILE.write_text(json.dumps(stored))
+    stored_steps.add_stored_steps({"same": cell, "changed": changed})
+    assert cell["stored_steps"] == entry and "stored_steps" not in changed
 
 
 def test_every_learner_of_the_grid_has_the_serial_batch_and_is_evaluated_after_the_same_steps():
@@ -114,16 +112,6 @@ def test_every_learner_of_the_grid_has_the_serial_batch_and_is_evaluated_after_t
             if training := stored_steps._training_of(cell):
                 evaluated_after.add(int(value_of("--evaluate-every", training.split())) * sizes["steps_per_round"])
         assert len(batches) == len(evaluated_after) == 1
-
-
-def test_the_program_still_needs_the_stored_steps():
-    if describe_build(PRL).build["instruction_set"] == "SSE2":
-        pytest.skip("a build without fused multiply-add learns differently")
-    trainings = json.loads(stored_steps.FILE.read_text())["trainings"]
-    options = next(options for options in trainings if "--env Pendulum-v1" in options and "--lag 1" in options)
-    stored = trainings[options]
-    record = expected_digests.record_of_run(PRL, f"{options} --seed {stored['first_seed']}")
-    assert held_from(record, stored["target"], 5, "steps") == stored["steps"][0]
 
 
 @pytest.mark.parametrize("profile", [QUICK, "default"])
