@@ -1,1 +1,1 @@
-"""Any trainer as a row of a study: `prl reproduce --command`, which docs/your-trainer.md describes."""
+"""Benchmarks any trainer's command in a study: `prl reproduce --command`, which docs/your-trainer.md describes."""

@@ -1,4 +1,4 @@
-"""A cell with the key `command`. It is planned as a run of run.py, which starts the command and writes its record."""
+"""Plans a configuration with the key `command` as a run of run.py, which starts the command and writes its record."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _GROUPS = ("steps", "return", "evaluation_return", "seconds", "communication_sec
 
 
 def split_command(command: str | Sequence[str]) -> list[str]:
-    """The words of a command, of which a list is taken as it is. Raises ValueError."""
+    """Splits a command into words, unless it is a list already. Raises ValueError."""
     if isinstance(command, str):
         try:
             words = shlex.split(command.replace("\\\n", ""))
@@ -78,7 +78,10 @@ def check_reading(keys: Mapping[str, Any], knows_workers: bool) -> None:
 
 
 def command_options(name: str, keys: Mapping[str, Any], own: Mapping[str, Any]) -> dict[str, str]:
-    """The options of run.py. `own` is the cell's table, and `keys` also has those of its group. Raises ValueError."""
+    """The options of run.py for one configuration. Raises ValueError.
+
+    `own` has the configuration's keys in the study file, and `keys` also has those of its group.
+    """
     check_names("beside a command", "key", own, [*keys, *COMMAND_KEYS, "workers"])
     check_names("returns", "value", [keys.get("returns", "training")], ("training", "evaluation"))
     if keys.keys() & {"warm", "shared_launch"}:

@@ -51,7 +51,7 @@ def start_of_run(rows: list[Row], counter: str, first_length: Length) -> int:
 
 
 def _is_one_run(table: Table, run_seconds: float) -> bool:
-    """Whether a clock shows that all rows are of this run. A count that falls is then no earlier run's total."""
+    """Whether a time column shows that all rows are of this run, even where the step count falls."""
     for name in filter(_CLOCK.fullmatch, table.columns):
         times = [number_in(row.cells.get(name)) for row in table.rows]
         if _rises(times) and times[-1] - times[0] <= run_seconds:
@@ -60,14 +60,14 @@ def _is_one_run(table: Table, run_seconds: float) -> bool:
 
 
 def _writing_times(rows: list[Row], counts: list[float], lengths: list[Length]) -> list[float]:
-    """When each row was written. Reports that were first seen together share the time since the file last grew."""
-    # Rows with one count are one report, and other lines are none, so they take no share of that time.
+    """When each row was written. Rows that were first seen together are spread over the time since the file grew."""
+    # Rows with the same step count get the same time, and lines that are not rows take no time.
     places = list(accumulate(int(before != count) for before, count in pairwise([0, *counts])))
     lines = [row.line for row in rows]
     first_seen: dict[float, float] = {}
     for length in lengths:
         rows_seen = bisect_right(lines, length.lines)
-        # What precedes the first steps may have been written before the start-up, so it dates no report.
+        # Rows at step 0 may have been written before the start-up, so their time is not used.
         if rows_seen and (places[rows_seen - 1] or not any(counts)):
             first_seen.setdefault(places[rows_seen - 1], length.seconds)
     pairs = list(first_seen.items()) or [(0, lengths[-1].seconds)]
@@ -75,7 +75,7 @@ def _writing_times(rows: list[Row], counts: list[float], lengths: list[Length]) 
 
 
 def _counted_by(counter: str, table: Table, lengths: list[Length], run_seconds: float) -> Reports:
-    """The table's reports, if this column holds the steps."""
+    """Reads the table as a log whose steps are in the column `counter`."""
     reports = Reports(steps_tag=counter, unit=KNOWN if counter in TOTALS else UNKNOWN_UNIT)
     rows = [row for row in table.rows if math.isfinite(number_in(row.cells.get(counter)))]
     start = start_of_run(rows, counter, lengths[0])
@@ -91,7 +91,7 @@ def _counted_by(counter: str, table: Table, lengths: list[Length], run_seconds: 
 
 
 def _choose_counter(readings: list[Reports]) -> Reports:
-    """A total rises, which an episode's length seldom does."""
+    """Prefers the reading whose step counts rise, as a running total does and an episode's length seldom does."""
     rising = [reading for reading in readings if _rises([point.steps for point in reading.series["steps"]])]
     if not rising:
         return readings[0]
@@ -102,7 +102,7 @@ def _choose_counter(readings: list[Reports]) -> Reports:
 
 
 def _may_be_clock(name: str, points: list[Point], run_seconds: float) -> bool:
-    """A column named 'time' may also hold each iteration's duration, another unit, or coarsely rounded seconds."""
+    """Whether a column may be the elapsed seconds, rather than durations, another unit or coarsely rounded times."""
     if not _CLOCK.fullmatch(name) or not _rises([point.value for point in points]):
         return False
     span = _span(points)
@@ -132,7 +132,7 @@ def _choose_clock(reports: Reports, seconds_tag: str, run_seconds: float) -> str
 
 
 def _checked_clock(reports: Reports, clock: str, is_trusted: bool) -> str:
-    """Warns if the column covers only a part of the writing time. The result is then '', unless it is trusted."""
+    """Returns `clock`. If it covers only part of the writing time, warns and returns '' unless it `is_trusted`."""
     points = reports.series[clock]
     if not 0 <= _span(points) < _WHOLE_CLOCK_SHARE * _writing_span(points):
         return clock

@@ -14,7 +14,7 @@ _TOGETHER_SECONDS = 0.02  # The episodes that end in one step of a vector enviro
 
 
 def episodes_of(table: Table, first_line: str, lengths: list[Length], started_at: float) -> Reports:
-    """This run's episodes in one file. The steps of each point are still those of its own episode."""
+    """This run's episodes in one file. Each point's `steps` is the episode's length, and not yet a running total."""
     reports = Reports(are_printed=False)
     rows = [row for row in table.rows if math.isfinite(number_in(row.cells.get("t")))]
     if not rows:
@@ -31,7 +31,7 @@ def episodes_of(table: Table, first_line: str, lengths: list[Length], started_at
 
 
 def summed(pieces: list[Reports], name: str, run_seconds: float) -> Reports:
-    """The steps at an episode's end are the sum of the lengths of all episodes that have ended, in all files."""
+    """Merges monitor files into one log, whose step count is the total length of the episodes that have ended."""
     reports = joined(pieces, "monitor files")
     reports.file = name
     reports.source = f"the sum of the episodes' lengths in {name}"

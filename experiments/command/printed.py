@@ -61,7 +61,7 @@ def _cuts_number(match: re.Match[str], name: str) -> bool:
 
 
 def add_matches(reports: Reports, pattern: re.Pattern[str], lines: bytes, seconds: float) -> None:
-    """A match without steps belongs to the latest count, so a pattern's alternatives can read several lines."""
+    """Adds the pattern's matches to the log. A match without steps belongs to the latest step count."""
     first_words = re.match(r"\^?([\w :=/-]{3,})", pattern.pattern)
     for line in text_lines(lines):
         matches = list(pattern.finditer(line))

@@ -25,9 +25,9 @@ _PR_SET_PDEATHSIG = 1
 _PR_SET_CHILD_SUBREAPER = 36
 _KEPT_BYTES = 1 << 16
 TRACEBACK = "Traceback (most recent call last)"
-_GRACE_SECONDS = 3.0  # for writing the last events
+_GRACE_SECONDS = 3.0  # the time that an interrupted command gets to write its last events
 _POLL_SECONDS = 0.05
-_SAMPLING_SHARE = 0.01  # of one core
+_SAMPLING_SHARE = 0.01  # the share of one core that each sampling thread may use
 
 
 def _users_environment() -> dict[str, str]:
@@ -46,11 +46,11 @@ def _repeat(sample: Callable[[], None], ended: threading.Event) -> None:
 
 
 class Launch:
-    """`on_lines` gets whole lines of either output stream, with the seconds since the launch."""
+    """One run of a command. `on_lines` gets whole lines of stdout or stderr, with the seconds since the launch."""
 
     def __init__(self, on_lines: Callable[[bytes, float], None]):
         self._on_lines = on_lines
-        self._streams: dict[int, str] = {}  # the names of the open ones, by descriptor
+        self._streams: dict[int, str] = {}  # the names of the open streams, by file descriptor
         self._unfinished = {"stdout": b"", "stderr": b""}
         self.tails = {"stdout": b"", "stderr": b""}
         self.tracebacks = {"stderr": b"", "stdout": b""}  # the output that begins with a traceback
@@ -65,7 +65,7 @@ class Launch:
         self._started = time.monotonic()
 
     def run(self, words: Sequence[str], limit_seconds: float, watchers: Sequence[Callable[[], None]] = ()) -> None:
-        """The `watchers` are called again and again while it runs. Raises OSError if the command cannot start."""
+        """Runs the command, and calls the `watchers` periodically meanwhile. Raises OSError if it cannot start."""
         prctl = ctypes.CDLL(None).prctl
         prctl(_PR_SET_CHILD_SUBREAPER, ctypes.c_ulong(1))
         prctl(_PR_SET_PDEATHSIG, ctypes.c_ulong(signal.SIGTERM))
@@ -95,7 +95,7 @@ class Launch:
         return time.monotonic() - self._started
 
     def _start(self, words: Sequence[str]) -> subprocess.Popen[bytes]:
-        # Most programs write each line at once only to a terminal.
+        # Most programs flush each line only when they write to a terminal, so stdout is a pseudo-terminal.
         output, terminal = os.openpty()
         tty.setraw(terminal)
         termios.tcsetwinsize(terminal, (24, 500))
@@ -146,7 +146,7 @@ class Launch:
 
     @staticmethod
     def _kill_all() -> None:
-        """Waiting for each process adds its CPU time to that of this one's children."""
+        """Kills all descendants, and waits for each so that RUSAGE_CHILDREN includes its CPU time."""
         while processes := descendants(os.getpid()):
             for process in processes:
                 with suppress(ProcessLookupError):

@@ -1,16 +1,16 @@
-"""Checks a program's reports, and makes the figures of its record from them.
+"""Checks a trainer's log lines, and computes the figures of its record from them.
 
-    steady speed = steps between the first and the last report / seconds between them
-    start-up = seconds until the first report - that report's steps / steady speed
+    steady speed = steps between the first and the last log line / seconds between them
+    start-up = seconds until the first log line - that line's steps / steady speed
 
 The record has the kind `command`. It has `steps_per_second`, `seconds.start_up`, `curve` and `warnings` as a training
-has, and the fields below. What the program did not report is absent.
+has, and the fields below. What the program did not log is absent.
 
     wall_seconds, cpu_seconds, peak_bytes   the time and memory of all its processes, from launch to end
     stopped                                 whether it was stopped at its time limit
     steps_from, return_tag                  where its steps and returns were read
     steps_unit, steps_factor                "known", "stated", "unknown" or "repeated", and the user's factor
-    reported_share                          the share of the run that its reports cover, unless they give seconds
+    reported_share                          the share of the run that its log lines cover, unless they give seconds
     late_steps_per_second                   the speed in the second half of its time, if its speed changed
     traceback                               the last line of a traceback that it printed
     curve[].episode_return                  the mean since the previous point, if prl averages or thins the curve
@@ -34,14 +34,14 @@ from prl.records import REPEATED_COUNTS, UNKNOWN_UNIT, Record, has_unit, return_
 
 _AVERAGED_EPISODES = 100  # as in Stable-Baselines3 and Sample Factory
 _OF_SINGLE_EPISODES = (EPISODE_TAG, MONITOR_TAG)
-_PRINTED_DIGITS = 3  # of a number in Stable-Baselines3's tables
+_PRINTED_DIGITS = 3  # the significant digits of a number in Stable-Baselines3's tables
 _CURVE_POINTS = 1000
 _BURST_SECONDS = 0.02
 _BURST_FACTOR = 100
 _SHORTEST_SECONDS = 0.1
 _SHORTEST_SHARE = 0.05
 _SILENT_GAPS = 5
-_MOST_REPEATS = 3  # of one count, from a report's parts and a final evaluation
+_MOST_REPEATS = 3  # A step count may be logged this often, by an iteration's several lines and a final evaluation.
 _UNSTEADY_FACTOR = 1.5
 _LONGER = "raise --budget, or run_seconds in the study"
 _WARM_UP_GAPS = 3
@@ -75,12 +75,12 @@ def _speed(points: Sequence[Point]) -> float:
 
 
 def _advancing(points: Sequence[Point]) -> list[Point]:
-    """A report at step 0 may precede the start-up, and a repeated count may follow a final evaluation."""
+    """The points at which the steps rise. Step 0 may precede the start-up, and a repeat may follow an evaluation."""
     return [after for before, after in pairwise([Point(0, 0, 0), *points]) if after.steps > before.steps]
 
 
 def _by_own_clock(points: Sequence[Point], run_seconds: float) -> list[Point]:
-    """The program's clock is aligned with the launch by the report that arrived most promptly."""
+    """Times the points by the trainer's own clock, aligned with the launch by the least delayed log line."""
     _check_rising("seconds", [point.value for point in points])
     if points[-1].value - points[0].value > run_seconds:
         raise ValueError(f"it reported more seconds than the {run_seconds:.1f} that it ran")
@@ -100,7 +100,7 @@ def _check_spread(points: Sequence[Point]) -> None:
 
 
 def _by_arrival(points: Sequence[Point], warnings: list[str]) -> list[Point]:
-    """When buffered reports arrive together, the arrival time is right only for the last of them."""
+    """Keeps only the last line of the first burst of output, since the others arrived late from a buffer."""
     gaps = _gaps(points)
     if _BURST_FACTOR * median(gaps) < fmean(gaps):
         warnings.append('its reports arrived in bursts, so the times on its curve may be late: report "seconds"')
@@ -142,7 +142,7 @@ def _has_own_clock(reports: Reports) -> bool:
 
 
 def _start_of_warm_up(points: Sequence[Point], returns: Sequence[Point]) -> float | None:
-    """A program may log no speed while it quickly fills a replay buffer. Its returns then tell when it began."""
+    """When training began, inferred from returns that were logged while a replay buffer filled, or else None."""
     early = _advancing([point for point in returns if point.steps < points[0].steps])
     if len(early) < 2 or points[0].steps < _WARM_UP_GAPS * (points[1].steps - points[0].steps):
         return None
@@ -162,7 +162,10 @@ def _late_speed(points: Sequence[Point], warnings: list[str]) -> Record:
 
 
 def _returns(reports: Reports, tag: str) -> list[tuple[Point, float]]:
-    """The returns that the curve keeps, averaged with those omitted before them, and the values that it shows."""
+    """The thinned learning curve. Each item has the point that is compared with a target, and the return to plot.
+
+    A point's value is the mean of the returns since the previous point.
+    """
     points = reports.series[tag]
     _check_rising("steps", [point.steps for point in points])
     finite = [point for point in points if math.isfinite(point.value)]
@@ -200,7 +203,7 @@ def _communication(points: Sequence[Point], seconds_at: dict[float, float]) -> R
 
 
 def figures_of(reports: Reports, run_seconds: float, was_stopped: bool, return_tag: str = "", kind: str = "") -> Record:
-    """`kind` says whether the returns are from training or evaluation, where their tag does not."""
+    """The record's measurements. `kind` is 'training' or 'evaluation', or '' to infer that from the returns' tag."""
     if reports.unread_lines:
         reports.warnings.append(
             f"{reports.unread_lines} of its lines looked like reports but could not be read, "

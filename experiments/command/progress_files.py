@@ -44,7 +44,7 @@ class ProgressFiles:
         return {path: f"{self._prefix}{path.relative_to(self._root)}" for path in paths}
 
     def measure(self) -> None:
-        """Lines are counted and not bytes, because loggers rewrite their file when it gains a column."""
+        """Notes each file's length in lines. Bytes would mislead, as loggers rewrite a file that gains a column."""
         for path, lengths in list(self._lengths.items()):
             with suppress(OSError):
                 status = path.stat()
@@ -68,7 +68,7 @@ class ProgressFiles:
         return log
 
     def read(self, steps_tag: str, until_seconds: float, was_stopped: bool, seconds_tag: str = "") -> list[Reports]:
-        """Files whose names differ only in their digits are pieces of one log. Raises ValueError if all overlap."""
+        """Reads the logs, and joins files whose names differ only in digits. Raises ValueError if all overlap."""
         self.search(math.inf)
         self.measure()
         logs: dict[tuple[str, bool], list[Reports]] = defaultdict(list)

@@ -1,4 +1,4 @@
-"""What a program reports, in the form that all readers give, and the readers of JSON lines and TensorBoard events."""
+"""A trainer's parsed log (`Reports`), which all readers return, and the readers of JSON lines and TensorBoard."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ RETURN_TAGS = (
     *("env_runners/episode_return_mean", "episode_reward_mean", "env_runner_results/episode_return_mean"),
 )
 SB3_STEPS = "time/total_timesteps"
-# Only the steps and times of these count. Unlike the ends of episodes, they enclose whole training iterations.
+# Only the steps and times of these tags are used. Unlike the ends of episodes, they mark whole training iterations.
 _CLOCK_TAGS = ("charts/SPS", "time/fps", "perf/_fps", "time/steps_per_second")
 _MOST_POINTS = 100_000
 _MOST_TAGS = 12
@@ -61,19 +61,20 @@ class Point(NamedTuple):
 class Reports:
     series: dict[str, list[Point]] = field(default_factory=lambda: defaultdict(list))  # by tag or key
     clock: str = "steps"  # the series that gives the speed
-    are_printed: bool = True  # whether their times are those of their arrival
+    are_printed: bool = True  # whether the points are timed by when their lines arrived
     warnings: list[str] = field(default_factory=list)
     source: str = "printed lines"
     steps_tag: str = "steps"
     unit: str = KNOWN
     unread_lines: int = 0
     first_unread: str = ""
-    latest_keys: frozenset[str] = frozenset()  # of the JSON lines that make up the latest report
+    latest_keys: frozenset[str] = frozenset()  # the keys of the latest JSON line, and of the lines merged with it
     file: str = ""  # the file of the returns, as --log-file would name it
     is_evaluation: bool = False  # whether the file's path says that it holds evaluations
     seconds_tag: str = ""  # the column that times the rows of a progress file
     repeated_columns: set[str] = field(default_factory=set)  # names of several columns whose values differ
-    tags_by_mode: dict[str, set[str]] = field(default_factory=dict)  # of rows that say "train" or "eval" in a cell
+    # The tags that occur in rows which are marked "train" or "eval", by that mode.
+    tags_by_mode: dict[str, set[str]] = field(default_factory=dict)
     question: str = ""  # what the user must settle before this log can be used
     may_be_rounded: bool = False  # whether its returns may have only three digits, as in 4.8e+03
     not_numbers: dict[str, str] = field(default_factory=dict)  # by tag, the first value that was no number
@@ -116,7 +117,7 @@ class Reports:
         self.first_unread = self.first_unread or printable(line.expandtabs(1))[:_QUOTED_CHARACTERS]
 
     def _join_parts(self, keys: frozenset[str]) -> None:
-        """Two lines with one count are parts of one report if each has a key that the other lacks."""
+        """Merges the last two lines if they have the same step count, and each has a key that the other lacks."""
         points = self.series["steps"]
         repeats_count = len(points) > 1 and points[-2].steps == points[-1].steps
         if repeats_count and keys - self.latest_keys and self.latest_keys - keys:
@@ -129,7 +130,7 @@ class Reports:
             return
         wanted = {key.lower() for key in ("seconds", "communication_seconds", return_tag, *RETURN_TAGS)}
         for line in text_lines(lines):
-            # Ranks that print at the same time can put several reports on one line.
+            # Ranks that print at the same time can put several JSON objects on one line.
             rest = line
             with suppress(ValueError, RecursionError):
                 while start := _OBJECT_START.search(rest):
@@ -144,7 +145,7 @@ class Reports:
                 self.note_unread(line)
 
     def named(self, name: str) -> str:
-        """The tag of this name, or ''. Its section may be left out, as a printed table shows it on another line."""
+        """The logged tag that `name` stands for, or ''. The name may omit a section such as `rollout/`."""
         if self.series.get(name):
             return name
         tags = [tag for tag, points in self.series.items() if points]
@@ -152,7 +153,7 @@ class Reports:
         return tags[0] if name and len(tags) == 1 else ""
 
     def return_tag(self, chosen: str) -> str:
-        """The chosen tag, or else a usual one, since the commands of a study need not all have the same."""
+        """The tag of the returns: `chosen` if this log has it, or else the first of RETURN_TAGS that it has."""
         tags = [tag for tag, points in self.series.items() if points]
         usual = [name for name in RETURN_TAGS if name in tags]
         usual += [tag for name in RETURN_TAGS for tag in tags if tag.lower() == name.lower()]
@@ -171,11 +172,11 @@ def is_evaluation_file(path: Path, root: Path) -> bool:
     for folder in path.relative_to(root).parents:
         if re.fullmatch("(?i)eval(uation)?s?([_-]?logs?)?", folder.name):
             return True
-        # People also give a whole run a name like test, so such a folder needs a counterpart.
+        # A whole run may be named test too, so such a folder counts only beside one named train or training.
         has_counterpart = any((root / folder.parent / name).is_dir() for name in ("train", "training"))
         if has_counterpart and _MODE.fullmatch(folder.name) and _EVALUATION.search(folder.name):
             return True
-    # The name of an event file has that of the host.
+    # An event file's name includes the host name, which may contain a word such as test.
     return bool(_EVALUATION.search(path.name)) and not re.search("(?i)train|tfevents", path.name)
 
 
@@ -199,7 +200,7 @@ def printable(line: str) -> str:
 
 
 def number_in(value: Any) -> float:
-    """A number may be text, such as 4096, 4,096 or 4k, with a sentence's punctuation. Anything else gives NaN."""
+    """Parses a number such as 4096, 4,096 or 4k, ignoring punctuation around it. Anything else gives NaN."""
     with suppress(TypeError, ValueError):
         return float(value)
     text = str(value).lstrip(" ,;(").rstrip(" ,;.:!)").replace("\N{MINUS SIGN}", "-")
@@ -212,7 +213,7 @@ def number_in(value: Any) -> float:
 
 
 def interpolated(pairs: Sequence[tuple[float, float]], place: float) -> float:
-    """Interpolates between sorted pairs of a place and a value. Beyond their ends it takes the nearest value."""
+    """Interpolates linearly between sorted (x, y) pairs at x = `place`. Beyond their ends, it gives the nearest y."""
     index = bisect_left(pairs, (place,))
     if index in (0, len(pairs)):
         return pairs[min(index, len(pairs) - 1)][1]
@@ -221,7 +222,7 @@ def interpolated(pairs: Sequence[tuple[float, float]], place: float) -> float:
 
 
 def joined(pieces: Sequence[Reports], files: str, tags: Sequence[str] = ()) -> Reports:
-    """One log from the reports of several files. Raises ValueError unless they follow each other under these tags."""
+    """Concatenates the logs of several files. Raises ValueError if they overlap in time or steps under `tags`."""
     whole = replace(max(pieces, key=lambda piece: piece.unread_lines), series=defaultdict(list))
     whole.unread_lines = sum(piece.unread_lines for piece in pieces)
     whole.question = max(piece.question for piece in pieces)
@@ -260,7 +261,7 @@ def changed_files(root: Path, since: float, names: str, most_folders: float = ma
 
 
 def _events(path: Path, warnings: list[str]) -> Iterator[Any]:
-    """TensorBoard's own loader hides a cut-off end, and computes checksums in Python, which is slow."""
+    """Yields a file's events. TensorBoard's own loader hides a truncated end, and its checksums are slow."""
     try:
         from google.protobuf.message import DecodeError
         from tensorboard.compat.proto.event_pb2 import Event
@@ -289,7 +290,7 @@ def _scalars(event: Any) -> Iterator[tuple[str, float]]:
 
 
 def _recounted(points: Sequence[Point], counter: Sequence[Point]) -> Iterator[Point]:
-    """Replaces the axis by the counter's values. Tags may have different axes, so they are matched by their times."""
+    """Replaces each point's steps by the counter's value. Tags may count differently, so they are matched by time."""
     counts = [(count.seconds, count.value) for count in counter]
     for point in points:
         index = bisect_left(counts, (point.seconds,))
@@ -306,7 +307,10 @@ def read_events(
     steps_tag: str = "",
     log_file: str = "",
 ) -> Reports | None:
-    """The scalars in the files begun after the launch, by `processes` if given, or else None. Raises ValueError."""
+    """The scalars of the event files that were begun after the launch, or None if there are none. Raises ValueError.
+
+    If `processes` is given, a file whose name shows that another process wrote it is skipped.
+    """
     pieces = []
     warnings: list[str] = []
     # Some file systems round a file's time down to a second or two.

@@ -1,4 +1,4 @@
-"""From the command line of `prl reproduce --command` to the study's file in the output folder."""
+"""Turns the command line of `prl reproduce --command` into a study file in the output folder."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from prl.measuring.estimates import FEWEST
 from prl.records import COMMAND
 
 _PLANNED_SHARE = 0.95
-# Stopping a run and reading its reports can take this long, but get at most this share of a short budget.
+# Stopping a run and reading its logs can take this long, but get at most this share of a short budget.
 _OVERHEAD_SECONDS = 5
 _OVERHEAD_SHARE = 0.3
 _SHORTEST_RUN_SECONDS = 2
@@ -62,7 +62,7 @@ class CommandRequest:
     target_return: float | None
     worker_counts: Sequence[int]
     return_tag: str | None
-    # The cells' keys that say how logs are read. Each has one value for all commands, or one for each.
+    # The study keys that say how logs are read. Each has one value for all commands, or one for each.
     reading: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
     def _reading_of(self, index: int) -> dict[str, str]:
@@ -115,7 +115,7 @@ class CommandRequest:
         return seconds
 
     def text(self, _build: Build, output: Path, budget: Budget, earlier: dict[str, Any] | None = None) -> str:
-        """Nothing is run to size the study. Raises ValueError."""
+        """The text of the study file, whose time limit follows from the budget alone. Raises ValueError."""
         commands = self._commands_by_name()
         keys: Options = {"title": f"Benchmark of {', '.join(commands)}"}
         keys["directory"] = os.path.relpath(Path.cwd(), output) + "/"

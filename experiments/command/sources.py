@@ -16,12 +16,12 @@ _RETURN_LIKE = re.compile("(?i)return|rew|score")
 
 
 def _preference(log: Reports, return_tag: str) -> tuple[bool, bool, bool]:
-    """Monitor files come after other logs with returns, since their steps miss the unfinished episodes."""
+    """The sort key of a log. Monitor files rank below other logs with returns, as they miss unfinished episodes."""
     return bool(log.named(return_tag)), bool(log.return_tag(return_tag)), not log.is_monitor
 
 
 def _content(log: Reports, return_tag: str) -> tuple[str, list[tuple[float, str]]]:
-    """What two copies of one log have in common. The values are text, in which NaN equals itself."""
+    """A key that is equal for two copies of one log. Its values are text, so that NaN equals itself."""
     tag = log.return_tag(return_tag)
     values = [(point.steps, str(point.value)) for point in log.series[tag or log.clock]]
     return log.return_kind(tag), values
@@ -35,7 +35,7 @@ def _passed_over(best: Reports, logs: Sequence[Reports], return_tag: str) -> lis
     """The other progress files that may hold returns, if the best log is a progress file too."""
     if not _is_progress_file(best):
         return []
-    # Stable-Baselines3's progress.csv sums up its monitor files.
+    # Stable-Baselines3's progress.csv summarises its monitor files.
     sums_up_monitors = best.steps_tag == SB3_STEPS
     others = [log for log in logs if _is_progress_file(log) and not (log.is_monitor and sums_up_monitors)]
     others = [log for log in others if _content(log, return_tag) != _content(best, return_tag)]
@@ -78,7 +78,7 @@ def best_source(printed: Reports, readers: Sequence[Reader], return_tag: str) ->
     best = max(usable, key=lambda log: _preference(log, return_tag))
     siblings = next(logs for logs in usable_by_reader if best in logs)
     others = _passed_over(best, usable, return_tag)
-    # A file of evaluations does not win merely by its folder.
+    # A file of evaluations is checked against the files of all folders, and not only against those of its own.
     _check_one_reading(best, [best, *others] if best.is_evaluation and others else siblings, return_tag)
     if others:
         names = " and ".join(log.file for log in others)
@@ -100,7 +100,7 @@ def _arrives_for_each_worker(reports: Reports, workers: int | None) -> bool:
         # One process may print several tables with one count. Only copies of the program repeat every key.
         repeats = [Counter(point.steps for point in points).values() for points in reports.series.values() if points]
         return workers is not None and min(map(median_high, repeats)) >= workers
-    # One process may report its training and its evaluation apart, at the same count.
+    # One process may log its training and its evaluation on separate lines with the same step count.
     evaluations = Counter(point.steps for point in reports.series["evaluation_return"])
     arrivals = (Counter(counts) - evaluations) | evaluations
     starts_again = counts[0] < max(counts) and counts[0] in counts[counts.index(max(counts)) :]
@@ -115,13 +115,16 @@ def _mean_of_workers(points: list[Point]) -> list[Point]:
 
 
 def _numbers_iterations_from_zero(reports: Reports) -> bool:
-    """A return at count 0 may precede the training, but a loss or a speed follows an iteration."""
+    """Whether the log numbers iterations from 0. A loss or a speed at 0 shows that, whereas a return does not."""
     of_training = [points for tag, points in reports.series.items() if re.search("(?i)loss|fps", tag)]
     return any([point.steps for point in points[:2]] == [0, 1] for points in of_training)
 
 
 def settle_unit(reports: Reports, is_named: bool, factor: float | None, workers: int | None) -> None:
-    """`is_named` says whether the user chose the counter. `workers` is None where their number is unknown."""
+    """Sets the unit of the log's steps, averages lines that each worker repeats, and applies `factor`.
+
+    `is_named` says whether the user chose the counter. `workers` is None where their number is unknown.
+    """
     if is_named:
         reports.unit = STATED
     if _arrives_for_each_worker(reports, workers):

@@ -75,7 +75,7 @@ def _header(line: str, steps_tag: str) -> Table | None:
 
 
 def _has_decimal_commas(lines: list[str], table: Table) -> bool:
-    """Only the rows' numbers decide. Counts like 4,096 show that commas separate thousands."""
+    """Whether the rows' numbers have decimal commas. Step counts like 4,096 show that commas separate thousands."""
     if table.separator == ",":
         return False
     steps_column = table.columns.index(table.counters[0])
@@ -100,7 +100,7 @@ def _end_of_row(lines: list[str], start: int, table: Table) -> int:
 
 
 def read_table(lines: list[str], steps_tag: str) -> Table:
-    """A header may be repeated or changed further down. The table has the columns of the last one."""
+    """Parses the lines. If the header is repeated or changed further down, the table has the last one's columns."""
     csv.field_size_limit(MOST_BYTES)
     table = Table()
     has_decimal_commas = False
