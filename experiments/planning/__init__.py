@@ -1,1 +1,1 @@
-"""From study files and a profile to the runs that are to be done."""
+"""Turns study files and a profile into the list of runs to make."""

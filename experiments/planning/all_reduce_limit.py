@@ -1,4 +1,4 @@
-"""Keeps a sweep over a large machine's cores within what all-reduce can divide."""
+"""Skips all-reduce configurations that would have more workers than a minibatch has samples."""
 
 from __future__ import annotations
 

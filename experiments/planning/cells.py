@@ -1,4 +1,4 @@
-"""Makes configurations of the groups in a study's file, with defaults for the keys that it omits."""
+"""Builds the configurations ('cells') of each group in a study file, with defaults for the keys that it omits."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _TAKEN_AS_GIVEN = (
     *("headline_replicates", "warm", "control", "scaling", "target_return", "tuning_seeds", "only_with_gpu"),
     *("turn_rounds", "most_workers", "workers_divide"),
 )
-# These values are checked here, since the runner's matrix would only drop a misspelt mode from the plan.
+# These values are checked here, since a misspelt mode would otherwise just be dropped from the plan as unsupported.
 # Study files are also read where no program is built, so a test checks that they have all of `prl list`.
 _MODES = {
     "collect": ("serial", "threads", "processes", "mpi", "gpu"),
@@ -63,7 +63,7 @@ def _stopped_at_target(options: dict[str, str], target: float) -> dict[str, str]
 
 
 def _check_stopwatch(group: Table, keys: Table) -> None:
-    """`keys` are the group's, with those that the cell overrides."""
+    """Checks a group that times whole trainings. `keys` are the group's, with one configuration's overrides."""
     if {listed(table.get("shows", ())) for table in (group, keys)} != {(STOPWATCH,)}:
         raise ValueError("a stopwatch is for a whole group, and has its own tables: omit the other values of 'shows'")
     if "target_return" not in keys:
@@ -73,7 +73,7 @@ def _check_stopwatch(group: Table, keys: Table) -> None:
 
 
 def _check_one_seed(group: Table, options: Table, is_program: bool) -> None:
-    """Checks a cell of a stopwatch whose rows take turns."""
+    """Checks that whole trainings which take turns are prl's own, and all have the same fixed seed."""
     if is_program:
         raise ValueError("only prl's own trainings can take turns: omit turn_rounds, or give this cell its own group")
     seed = option_text("seed", group.get("options", {}).get("seed", "{replicate}"))
@@ -165,7 +165,7 @@ def place_of(cell: Configuration) -> str:
 
 
 def check_placeholders(cell: Configuration, amounts: Iterable[str]) -> None:
-    """Raises ValueError for a name that is neither built in nor one of `amounts`."""
+    """Raises ValueError for a placeholder that is neither built in nor one of the profile's variables, `amounts`."""
     place = place_of(cell)
     if isinstance(cell.replicates, str):
         if cell.replicates.isdecimal():

@@ -1,4 +1,4 @@
-"""What a study compares, as its file declares it: a quantity, its subjects and their baseline.
+"""A study's comparisons. Each has a quantity, the configurations to measure ('subjects') and their baseline.
 
 docs/writing-a-study.md describes the keys of a [[comparison]], and plots/estimates/ makes its estimates.
 """
@@ -75,17 +75,17 @@ class Declaration:
     study: str
     quantity: str
     subjects: tuple[str, ...]
-    baseline: tuple[str, ...] = ()  # {workers} is the subject's number
-    differs: tuple[str, ...] = ()  # the options in which the two sides may differ
+    baseline: tuple[str, ...] = ()  # {workers} in a name stands for the subject's number of workers
+    differs: tuple[str, ...] = ()  # the options in which a subject may differ from its baseline
     estimator: str = "paired_ratio"
     arguments: dict[str, Any] = field(default_factory=dict)  # the quantity's arguments
     inverse: bool = False  # baseline over subject, which makes a speedup of a ratio of times
     bound: str | float = ""
-    among: int = 1  # the number of such intervals that hold at once
+    among: int = 1  # the number of comparisons in the interval's Bonferroni correction
     fastest: bool = False
     only_if: str = ""  # a subject can be the fastest only if this function is true of most of its records
     basis: str = ""  # one of BASES, if the runs' options do not tell it
-    optional: bool = False  # a subject whose records lack the quantity has no row, and is no error
+    optional: bool = False  # whether to skip a subject whose records lack the quantity, instead of failing
 
     def baselines_of(self, subject: str) -> list[str]:
         """The subject's baselines: [] if it is not a subject, and [''] if the comparison has no baseline."""
@@ -193,7 +193,7 @@ def _check_functions(declaration: Declaration) -> None:
         raise ValueError("'fastest' needs a speed, or seconds or steps together with inverse = true")
     function = QUANTITIES[declaration.quantity]
     taken = set(list(inspect.signature(function).parameters)[1:]) if inspect.isfunction(function) else set()
-    taken.discard("baseline")  # That is the other record of a pair.
+    taken.discard("baseline")  # This parameter takes the baseline's record, so the study file does not give it.
     for name, value in declaration.arguments.items():
         if name not in taken:
             raise _unknown_name("argument", name, taken)
@@ -212,7 +212,7 @@ def _counted(entry: Mapping[str, Any], earlier: int = 0) -> int:
 
 
 def _values(names: Iterable[str], combination: Iterable[Any]) -> dict[str, Any]:
-    """An item of `for_each` that is a table gives the value NAME_KEY for each of its keys, as in a table's rows."""
+    """The placeholders of one `for_each` combination. An item that is a TOML table adds NAME_KEY for each key."""
     values = {}
     for name, item in zip(names, combination, strict=True):
         values[name] = item
@@ -222,7 +222,7 @@ def _values(names: Iterable[str], combination: Iterable[Any]) -> dict[str, Any]:
 
 
 def _arguments(entry: Mapping[str, Any], values: Mapping[str, Any]) -> dict[str, Any]:
-    """An argument that is a name of `for_each` in braces takes that value, which stays a number."""
+    """The quantity's arguments, with each "{name}" replaced by its value from `for_each`, which keeps its type."""
     places = {f"{{{name}}}": value for name, value in values.items()}
     return {name: places.get(str(value), value) for name, value in entry.get("arguments", {}).items()}
 

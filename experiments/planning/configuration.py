@@ -18,9 +18,9 @@ from prl.records import COMMAND
 Amounts = Mapping[str, Any]
 LENGTHS = ("steps", "rounds", "trials")
 REPEATED = "env-arg"
-REPEATED_OPTIONS = (REPEATED, "network-arg")  # each is given once for each line of its value
+REPEATED_OPTIONS = (REPEATED, "network-arg")  # these options are passed once for each line of their value
 SHOWN = ("speedup", "convergence", "communication")
-STOPWATCH = "stopwatch"  # a further value of `shows`
+STOPWATCH = "stopwatch"  # the value of `shows` that times whole trainings, from launch to a target return
 ALL_HOSTS = 0
 PLACEHOLDER = re.compile(r"\{(?:(?P<factor>\d+) ?\* ?)?(?P<name>\w+)\}")
 _FACTORS = {"": 1, "k": 10**3, "m": 10**6, "g": 10**9}
@@ -76,19 +76,19 @@ class Configuration:
     first_seed: int = 1
     shared_launch: bool = False
     headline_replicates: int | None = None  # later replicates run after the documents' tables are first shown
-    fixed_seeds: bool = False  # the profile's seed_offset is not added
-    warm: str = ""  # cells with the same name here share a process that stays alive between their runs
+    fixed_seeds: bool = False  # whether the profile's seed_offset is ignored
+    warm: str = ""  # configurations with the same value share a process that stays alive between their runs
     control: bool = False
     scaling: str = "strong"
     target_return: float | None = None
-    baseline: str = ""  # the full name of a cell; empty for the group's serial one
+    baseline: str = ""  # the baseline's full name; empty for the group's serial configuration
     shows: tuple[str, ...] = SHOWN
-    worker_counts: tuple[int, ...] = ()  # the values of {workers} in its name; empty for the machine's
+    worker_counts: tuple[int, ...] = ()  # the values of {workers} in its name; if empty, they depend on the cores
     hosts: int = 1  # the hosts that its MPI ranks span; Study.cells_on replaces ALL_HOSTS by their number
     cores_of_hosts: int = 0  # the cores that its ranks can use, if it spans several hosts
     tuning_seeds: int = 0  # seeds for each learning rate that --tune-learning-rates tries
-    only_with_gpu: bool = False  # a machine without a GPU has no such configuration, not even as one that was not run
-    turn_rounds: int = 0  # the rounds of a turn, if the runs of its group stay alive and take turns
+    only_with_gpu: bool = False  # whether a machine without a GPU omits it, instead of listing it as not run
+    turn_rounds: int = 0  # if above 0, the group's runs stay alive and alternate after this many training iterations
     most_workers: int = 0  # {workers} in its name has one value, which is the number of cores up to this limit
     workers_divide: int = 0  # {workers} in its name is 2, and the largest divisor of this number that fits the cores
 
@@ -120,7 +120,7 @@ class Configuration:
 
     @property
     def times_whole_runs(self) -> bool:
-        """Whether it trains one seed to the target, in turns with the other rows of its group."""
+        """Whether it trains one seed to the target, taking turns with the other configurations of its group."""
         return STOPWATCH in self.shows and self.turn_rounds > 0
 
     @property

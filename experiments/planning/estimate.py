@@ -13,16 +13,16 @@ from experiments.criteria.documents import load_documents
 from experiments.planning.runs import Run, Stage
 from experiments.planning.task import Costs
 
-# What the calibrations measure on a machine on which the studies take their `seconds`.
+# The results of the calibration runs on the reference machine.
 _LEARNING_SECONDS_PER_STEP = 65e-6
 _REINFORCE_SECONDS = 2.2
 _PYTORCH_SECONDS_PER_STEP = 1.8e-3
 _COMPUTING_SHARE_WITH_COST = 0.25
-# The time to measure the distance between the cores twice, and to check the record.
+# The time to measure the core-to-core latency twice, and to check the record.
 _AROUND_A_TIMED_RUN_SECONDS = 0.06
 # The least time of a run that starts Python or MPI, however much another profile shortens it.
 _START_UP_SECONDS = 0.5
-# The estimate for a cell without `seconds`. The progress display corrects it once a run of its group has ended.
+# The estimate for a configuration without `seconds`. The progress display corrects it after its group's first run.
 _UNKNOWN_SECONDS = 5.0
 
 
@@ -40,7 +40,7 @@ def slowness(costs: Costs) -> float:
 
 
 def wall_seconds(stage: Stage, run: Run, slower: float) -> float:
-    """What the run adds to the time of its stage."""
+    """The wall time that the run adds to its stage, which is a batch of runs that may share the machine."""
     waits = any(mark in word for word in run.arguments for mark in ("wait:", "busy:", "mbit"))
     computing = _COMPUTING_SHARE_WITH_COST if waits else 1.0
     planned = run.estimate_seconds or _UNKNOWN_SECONDS

@@ -1,6 +1,6 @@
 """The functions that a user's study names as module:function.
 
-Records are data from anywhere, so a function runs only if the user has named the study file that declares it.
+Records are untrusted data, so a function runs only if the user has named the study file that declares it.
 """
 
 from __future__ import annotations
@@ -81,7 +81,7 @@ def permitting(declarations: Sequence[Declaration]) -> Iterator[None]:
 
 
 def permitted_for(stored: Mapping[str, Any]) -> Declaration | None:
-    """The named file's version of a stored declaration. A plan thus chooses neither a function nor its arguments."""
+    """The user's own declaration that matches one in plan.json, or None. The plan is not trusted to name code."""
     wanted = (stored.get("id"), tuple(stored.get("subjects", ())), tuple(stored.get("baseline", ())))
     return next((own for own in _permitted.get() if (own.id, own.subjects, own.baseline) == wanted), None)
 
@@ -102,7 +102,7 @@ def permitted_table(stored: DeclaredTable, comparisons: Sequence[Declaration]) -
 
 
 def guarded(declaration: Declaration, name: str, function: Function) -> Function:
-    """Makes a user's function give a number, or raise a ValueError that names it. Other functions stay as they are."""
+    """Wraps a user's function so that it returns a float or raises a ValueError that names it. Others are unchanged."""
     if ":" not in name or not permitted_for(vars(declaration)):
         return function
 

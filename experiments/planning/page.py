@@ -12,7 +12,7 @@ MOST_FINDINGS = 3
 
 @dataclass(frozen=True)
 class Fold:
-    """A part of the page that a reader opens when wanted."""
+    """A collapsible section of the page."""
 
     title: str
     text: str = ""
@@ -28,7 +28,7 @@ class Outline:
     table: str = ""
     method: Sequence[str] = ()
     folds: Sequence[Fold] = ()
-    omits: Sequence[str] = ()  # patterns of the standard tables and figures that only get their files
+    omits: Sequence[str] = ()  # patterns of the standard tables and figures that are saved but not shown
 
     def omitted(self, name: str) -> bool:
         return any(fnmatchcase(name, pattern) for pattern in self.omits)

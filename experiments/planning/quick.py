@@ -1,4 +1,8 @@
-"""What the quick profile runs: the headline, the rows behind the PPO report's tables, the grid and the curve."""
+"""Selects what the quick profile runs.
+
+The 'headline' is one whole training in several parallel modes. The 'grid' times the same modes on four tasks, and the
+'curve' varies the number of workers. Further runs reproduce the tables of the source document on PPO.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +13,7 @@ from typing import Any
 from experiments.planning.study import Study, StudyCell
 
 QUICK = "quick"
-# The study of the PPO report's tables, and that of the grid.
+# The study that reproduces the PPO document's tables, and the study that has the grid.
 TABLES_STUDY = "ppo"
 GRID_STUDY = "workers"
 # The study and the group of the headline, which is one whole training in every exact mode.
@@ -17,14 +21,14 @@ STOPWATCH_STUDY = "stopwatch"
 HEADLINE_GROUP = "cheetah"
 # No run continues after this many seconds. The plan is sized to end sooner on two slow cores.
 MEASURING_SECONDS = 360.0
-_CURVE_SECONDS = 240.0  # on top of those, where there is a curve
+_CURVE_SECONDS = 240.0  # the extra time on a machine that has enough cores for the scaling curve
 _FEWEST_CURVE_CORES = 4
 _WORKERS_PER_TURN_ROUND = 16
 CURVE_GROUP = "curve"
 # The grid has the first of these counts on every machine, and the curve has those that fit the cores.
 GRID_WORKERS = (2, 4, 8, 16, 32, 64)
 _GRID_GROUPS = "grid_"
-# The tables have emulated steps on every machine, so that they can be compared with the report's and the reference's.
+# These tables use emulated step costs everywhere, to be comparable with the document and the reference machine.
 _PPO_CELLS = (
     "wait.serial",
     "wait.processes-4",
@@ -35,14 +39,14 @@ _PPO_CELLS = (
     "learning.document-n1",
     "learning.document-n4",
 )
-# These rows sleep for nearly all of their time, so they can have the short round of their baseline.
+# These configurations sleep nearly all of the time, so they can use their baseline's short training iterations.
 _SHORT_ROUNDS = ("wait.processes-4", "wait.mpi-2", "wait.mpi-4")
 _SHORT_ROUND = {"steps": "{short_cost_steps}", "steps-per-round": "{short_cost_round}"}
-_SHORT_SHARE = 0.25  # of such a row's usual seconds
+_SHORT_SHARE = 0.25  # the duration of a shortened run, as a share of its usual one
 
 
 def is_quick(plan: Mapping[str, Any]) -> bool:
-    """Whether a plan is that of the quick profile. A user's own study may also name that profile for its amounts."""
+    """Whether a plan is the built-in quick run, rather than a user's study that was run with that profile."""
     return plan.get("profile", {}).get("name") == QUICK and not plan.get("only_studies")
 
 
@@ -64,7 +68,7 @@ def is_in_curve(cell_name: str) -> bool:
 
 
 def _with_curve_counts(cell: StudyCell, cores: int) -> StudyCell:
-    """A mode whose workers may have unequal shares also gets all cores, where those are no power of two."""
+    """Sets the worker counts to powers of two, and adds the core count if the mode can divide work unevenly."""
     counts = {count for count in GRID_WORKERS if count <= grid_workers(cores)}
     if not cell.option("agreement") and cell.option("schedule") != "free-running":
         counts.add(min(cores, GRID_WORKERS[-1]))
@@ -72,7 +76,7 @@ def _with_curve_counts(cell: StudyCell, cores: int) -> StudyCell:
 
 
 def _with_longer_turns(cell: StudyCell, cores: int) -> StudyCell:
-    """Many workers finish a round so soon that waking them would be much of a turn, so their turns have more rounds."""
+    """Adds iterations to each timed turn on a large machine, where waking the workers would take much of a turn."""
     factor = max(1, grid_workers(cores) // _WORKERS_PER_TURN_ROUND)
     options = dict(cell.options) | {"rounds": str(factor * int(cell.option("rounds")))}
     return replace(cell, options=tuple(options.items()), turn_rounds=factor * cell.turn_rounds)

@@ -27,21 +27,21 @@ from prl.modes import MODES, PLACES, TABULAR
 from prl.options import given
 from prl.records import Record
 
-EVALUATIONS = 25  # of a learning curve
+EVALUATIONS = 25  # the number of evaluations in a learning curve
 EVALUATION_EPISODES = 8
-HELD_EVALUATIONS = 5  # in a row, which the page needs to count a target as held
+HELD_EVALUATIONS = 5  # A target counts as held once this many evaluations in a row reach it.
 _SIZES = ("envs", "n-envs", "steps-per-round")
 
 
 class Refused(ValueError):
-    """The runner's refusal of some options, in its own words."""
+    """The error with which the runner rejected some options."""
 
     def __init__(self, error: Error):
         super().__init__(str(error).replace("prl advise", "prl train"))
 
 
 def ask_runner(build: Build, words: Sequence[str], seconds: float = math.inf) -> Record:
-    """The profile for these options, or {} for a tabular algorithm. Raises Refused and OutOfTime."""
+    """The output of `prl profile` for these options, or {} for a tabular algorithm. Raises Refused and OutOfTime."""
     try:
         return Problem(build.program, tuple(words)).launch("", seconds, "profile")
     except Error as error:
@@ -59,7 +59,7 @@ def evaluation_options(rounds: int, episodes: int = EVALUATION_EPISODES) -> dict
 
 
 def _first_runs(study: Study, profile: Profile, build: Build) -> list[tuple[StudyCell, Run]]:
-    """The first run of each cell that runs `prl train`. Raises ValueError if the study plans nothing."""
+    """The first run of each configuration that runs `prl train`. Raises ValueError if the study plans nothing."""
     stages = study.stages(profile, build, StepCosts())
     if not stages and study.directory:
         reasons = [f"{cell}: {reason}" for cell, reason in study.reasons(build).items()]
@@ -104,7 +104,7 @@ def _warn_of_one_worker(cell: StudyCell, answer: Record) -> None:
 
 
 def _warn_of_growing_problems(study: Study) -> None:
-    """The page finds the other ways in which a problem can grow, from the records."""
+    """Warns of strong scaling whose sizes depend on {workers}. The report finds other growth from the records."""
     places = {}
     for cell in study.cells:
         grows = any("workers}" in cell.option(size) for size in _SIZES)
@@ -115,7 +115,7 @@ def _warn_of_growing_problems(study: Study) -> None:
 
 
 def _default_options(study: Study, cell: StudyCell, run: Run, build: Build) -> dict[str, str]:
-    """The options that a cell lacks: evaluations for a curve, or for a timing a warm-up that fills any replay."""
+    """Defaults for unset options: evaluations for a learning curve, or else a warm-up that fills any replay buffer."""
     options = given(run.arguments)
     learns = cell.shows_learning
     if ("--evaluate-every" if learns else "--warmup-rounds") in options:
@@ -135,7 +135,7 @@ def _default_options(study: Study, cell: StudyCell, run: Run, build: Build) -> d
 
 
 def with_default_options(study: Study, profile: Profile, build: Build) -> Study:
-    """The study with each group's defaults, taken from its first cell to keep cells comparable. Raises ValueError."""
+    """Adds default options, taken from each group's first configuration to keep all comparable. Raises ValueError."""
     by_group: dict[str, dict[str, str]] = {}
     for cell, run in _first_runs(study, profile, build):
         if cell.group not in by_group and not (cell.learns_on_gpu and build.cuda_reason and not cell.option("network")):
@@ -149,7 +149,7 @@ def with_default_options(study: Study, profile: Profile, build: Build) -> Study:
 
 
 def checked(study: Study, profile: Profile, build: Build, records: Path) -> Study:
-    """The study with the runner's refusals noted. Raises ValueError if a cell is refused at every worker count."""
+    """Notes which configurations the runner rejects. Raises ValueError if one is rejected at every worker count."""
     first_runs = _first_runs(study, profile, build)
     if study.directory:
         _warn_of_growing_problems(study)
@@ -173,7 +173,7 @@ def checked(study: Study, profile: Profile, build: Build, records: Path) -> Stud
                 every = given(run.arguments).get("--evaluate-every", "0")
                 if warn_of_few_evaluations(place_of(cell), answer["rounds"], every):
                     warned_groups.add(cell.group)
-        # A cell from the key `modes` is not in the user's file, so its refusal is no mistake of theirs.
+        # The user did not write the configurations that the key `modes` generates, so rejecting one is not an error.
         is_listed = any(template.name.endswith(f"-{name}") for name in _listed_names(study, template.group))
         lacks_libtorch = template.learns_on_gpu and build.cuda_reason
         if sweep and not (is_listed or lacks_libtorch) and all(cell.name in refused for cell, _ in sweep):

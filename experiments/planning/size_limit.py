@@ -1,4 +1,4 @@
-"""The largest study that is planned. Every run is held in memory, and a group's cells are compared in all pairs."""
+"""Limits a study's size, since every run is held in memory and a group's configurations are compared in all pairs."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ MOST_TABLE_ENTRIES = 100_000
 
 
 def check_count(count: int, most: int, what: str, keys: str) -> None:
-    """Raises ValueError. A few short lists have billions of combinations, so these are counted before they are made."""
+    """Raises ValueError above `most`. Callers count first, since a few short lists have billions of combinations."""
     if count > most:
         raise ValueError(f"the study would have more than {most:,} {what}: shorten {keys}, or split the study")
 
 
 def check_size(cells: Iterable[Configuration], amounts: Amounts, profile: str = "", sweep_length: int = 1) -> None:
-    """Raises ValueError. Without a `profile`, only the runs that every profile has are counted.
+    """Raises ValueError if the study is too large. Without a `profile`, only runs that every profile has count.
 
     `sweep_length` is the number of worker counts of a sweep that lists none.
     """

@@ -16,7 +16,7 @@ PLACING_OPTIONS = frozenset({*MODE_OPTIONS, "schedule", "threads-per-worker", "a
 # These options may grow with the workers under weak scaling.
 SIZE_OPTIONS = frozenset({"envs", "steps-per-round", "minibatch", "episodes", "steps", "rounds"})
 _FEWEST_SWEPT_WORKERS = 2
-# A stopwatch holds commands to the rule by which --stop-at-return ends a training of prl.
+# The evaluations in a row that must reach the target, for a user's command as for prl's --stop-at-return.
 _IN_A_ROW = 5
 
 _PHASES = ("collecting_microseconds", "learning_microseconds")
@@ -106,7 +106,7 @@ def _baseline_of(cell: Configuration, group: list[Configuration]) -> str:
 
 
 def _may_differ(subjects: list[Configuration], baseline: Configuration) -> tuple[str, ...]:
-    """The options that may differ from the baseline. The page names them, and the checks report any others."""
+    """The options that may differ from the baseline. The page names them, and the checks flag any others."""
     keys = set(MODE_OPTIONS).union(*(_differences(cell, baseline) for cell in subjects))
     if keys - PLACING_OPTIONS - {"lag-correction"}:
         # An option may set hyperparameters of other names, as a preset does.
@@ -164,7 +164,7 @@ def _stopwatch(study: str, group: list[Configuration]) -> Iterator[Declaration]:
 
 
 def _is_same_program(cell: Configuration, baseline: Configuration) -> bool:
-    """A gain over another command is not that of the workers, so it gives no efficiency."""
+    """Whether both run the same program. Otherwise a speedup is not due to the workers, and gives no efficiency."""
     return not (cell.is_command or baseline.is_command) or cell.option("command") == baseline.option("command")
 
 
@@ -174,7 +174,7 @@ def _against(study: str, subjects: list[Configuration], baseline: Configuration,
     racing = [cell for cell in timed if "speedup" in cell.shows]
     speedup = _declare(study, "speedup", racing, bound=f"{subjects[0].scaling}_scaling", **sides)
     yield speedup
-    # Efficiency and losses count cores, so they cannot explain what a GPU adds.
+    # Efficiency and overheads are relative to the CPU cores, so they cannot explain what a GPU adds.
     on_same_device = [cell for cell in racing if cell.learns_on_gpu == baseline.learns_on_gpu]
     yield _declare(study, "efficiency", [cell for cell in on_same_device if _is_same_program(cell, baseline)], **sides)
     yield replace(speedup, id=f"{study}.fastest_{suffix}", fastest=True, only_if="has_cores")

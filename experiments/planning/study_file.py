@@ -56,7 +56,7 @@ COMMAND_KEYS = {
     **dict.fromkeys(("seconds_tag", "log_file"), _TEXT),
     "steps_factor": _either(_NUMBER, _TEXT),
 }
-# Keys of a group that one of its cells may override. All other keys of a cell are options.
+# Keys of a group that a configuration ('cell') may override. Its other keys are command-line options.
 CELL_KEYS = {
     "seconds": _SECONDS,
     "replicates": _either(_COUNT, _Kind("the name of an amount", _TEXT.accepts)),
@@ -91,9 +91,10 @@ _STUDY_KEYS = {
     "on_request_in": _NAMES,
     "experiment": _TABLES,
     "table": _TABLES,
-    "comparison": _either(_TABLES, _TABLE),  # load_comparisons explains a single table
+    "comparison": _either(_TABLES, _TABLE),  # load_comparisons rejects a single table with a clearer message
 }
-# A question with `fastest` continues only the fastest cell. One with `threshold` stops once its interval excludes it.
+# A question tells a group when to stop repeating its timings. With `fastest`, only the fastest configuration continues.
+# With `threshold`, the runs stop once the speedup's interval excludes that value.
 _QUESTION_KEYS = {"each": _NAMES, "fastest": _NAMES, "against": _TEXT, "threshold": _NUMBER}
 _EXPERIMENT_KEYS = {
     **dict.fromkeys(("id", "quantity", "line", "setting", "decides", "summary", "controls"), _TEXT),
@@ -196,7 +197,7 @@ def _check_table(place: str, table: Any, kinds: Mapping[str, _Kind], required: I
 
 
 def split_cell(group: Table, cell: Table) -> tuple[dict[str, Any], dict[str, Any]]:
-    """The keys that a cell overrides, and its options with those of its group."""
+    """Splits a configuration into the group's keys that it overrides, and its options merged with the group's."""
     options = {**group.get("options", {}), **cell}
     keys = set(CELL_KEYS)
     if options.get("program", group.get("program")):
@@ -274,7 +275,7 @@ def check_form(study: Table) -> None:
 
 
 def check_one_line(argument: str, option: str = REPEATED) -> None:
-    """A cell keeps the arguments of its environment and network one a line, so a line break would make two of one."""
+    """Rejects a line break in an env-arg or network-arg, since a configuration stores one such argument per line."""
     if len(argument.splitlines()) > 1:
         raise ValueError(
             f"the {option} {argument!r} has a line break, which a study cannot pass on: "
@@ -283,7 +284,7 @@ def check_one_line(argument: str, option: str = REPEATED) -> None:
 
 
 def check_line_breaks(groups: Table) -> None:
-    """Text with a KEY=VALUE on each line stays valid, with a warning, since it can stand for a list."""
+    """Checks each env-arg and network-arg for line breaks. Text with a KEY=VALUE on each line only gets a warning."""
     warnings = {}
     for name, group in groups.items():
         for cell_name, cell in group["cells"].items():

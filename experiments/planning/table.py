@@ -27,7 +27,7 @@ _OF_AN_ESTIMATE = ("quantity", "estimator", "arguments")
 
 @dataclass(frozen=True)
 class Column:
-    """`text`, `cell` and `baseline` may name a row's values in braces."""
+    """A column of a [[table]]. `text`, `cell` and `baseline` may have placeholders for a row's values."""
 
     heading: str
     text: str = ""
@@ -38,10 +38,10 @@ class Column:
     baseline: str = ""
     shows: str = "value"
     format: str = "number"
-    digits: int = 0  # 0 stands for the format's own number
+    digits: int = 0  # 0 selects the format's default
     scale: float = 1.0
     interval: str = ""
-    otherwise: str = ""  # the text where there is no estimate; of a comparison, only in its baseline's row
+    otherwise: str = ""  # the text in place of a missing estimate; a comparison uses it only in its baseline's row
     numeric: bool = True
 
 
@@ -50,13 +50,13 @@ class DeclaredTable:
     id: str
     title: str
     study: str
-    prefix: str  # of the configurations' full names
-    rows: tuple[Values, ...] | str  # or the module:function that makes them
+    prefix: str  # the common start of the configurations' full names
+    rows: tuple[Values, ...] | str  # the rows, or the module:function that makes them
     columns: tuple[Column, ...]
-    needs: tuple[str, ...]  # a row did not run unless these configurations did
-    oversubscribed: str  # ends the label of a row with more busy workers than cores
-    parameters: Values  # of its experiment
-    entry: Values = field(repr=False)  # as the study's file has it
+    needs: tuple[str, ...]  # a row is shown as not run unless all these configurations ran
+    oversubscribed: str  # the text that is added to the label of a row with more busy workers than cores
+    parameters: Values  # the parameters of the table's experiment, and its `for_each` values
+    entry: Values = field(repr=False)  # the [[table]] as the study file has it
 
 
 @cache
@@ -65,7 +65,7 @@ def _column_sets() -> dict[str, list[Values]]:
 
 
 def _parameter(value: Any, parameters: Values) -> Any:
-    """Text stands for the experiment's parameter of that name."""
+    """Looks up a string among the experiment's parameters. Any other value is returned as it is."""
     if not isinstance(value, str):
         return value
     if not parameters:
@@ -75,7 +75,7 @@ def _parameter(value: Any, parameters: Values) -> Any:
 
 
 def _entries(source: Any, parameters: Values) -> list[Values]:
-    """A table gives a `key` and a `value` for each of its items, and a plain list gives a `value`."""
+    """Makes rows from a list or a TOML table. A table's item gives `key` and `value`, and a plain item `value`."""
     items = _parameter(source, parameters)
     if isinstance(items, dict):
         return [{"key": key, "value": value} for key, value in items.items()]
@@ -85,7 +85,7 @@ def _entries(source: Any, parameters: Values) -> list[Values]:
 
 
 def _rows(source: Any, parameters: Values) -> list[Values]:
-    """A list has rows and names of parameters. A table names several lists, and gives every combination of them."""
+    """Expands `rows`: a list of rows and parameter names, or a TOML table of lists whose product is taken."""
     if not isinstance(source, dict):
         parts = [source] if isinstance(source, str) else source
         return [row for part in parts for row in ([part] if isinstance(part, dict) else _entries(part, parameters))]
@@ -109,7 +109,7 @@ def entry_count(table: Values, parameters: Values) -> int:
 
 
 def _declaration(study: str, table: Values, column: Values, subjects: list[str], parameters: Values) -> Declaration:
-    """The estimate's id names its table and its column, so that a reader of the page can find it."""
+    """Declares the estimate of a column with a `quantity`. Its id names the table and the column."""
     entry = {key: column[key] for key in _OF_AN_ESTIMATE if key in column}
     if column.get("format") == "seeds":
         entry.setdefault("estimator", "share")
@@ -170,7 +170,7 @@ def tables_of(study: str, entry: Values, parameters: Values, cells: Collection[s
         cell = table.get("cell", "{cell}")
         is_function = isinstance(table["rows"], str) and ":" in table["rows"]
         rows = [] if is_function else [values | _filled(row, values) for row in _rows(table["rows"], parameters)]
-        # Combinations of lists, and a list that serves several tables, may name more than the study runs.
+        # A product of lists, or a list that several tables share, may name configurations that the study lacks.
         if isinstance(table["rows"], dict) or len(entry.get("for_each", ())) > 1:
             rows = [row for row in rows if is_planned(table["prefix"] + fill(cell, row), cells)]
         declared = DeclaredTable(

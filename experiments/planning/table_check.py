@@ -1,4 +1,4 @@
-"""Reads a study's [[table]]s, and refuses one that would show something else than it seems to, before anything runs."""
+"""Reads a study's [[table]]s, and rejects wrong or misleading ones before anything runs."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def _check_row(table: DeclaredTable, row: Values, cells: Collection[str]) -> Non
     used = [found["name"] for found in PLACEHOLDER.finditer(texts)]
     check_names("a row", "value", used, [*row, "workers"])
     check_names("a row's 'only'", "heading", row.get("only", ()), [column.heading for column in table.columns])
-    # An experiment's rows also serve its judge, and a function may read any key.
+    # Unused keys are allowed where an experiment's verdict or a column's function may read them.
     if "experiment" not in table.entry and not any(column.function for column in table.columns):
         check_names("a row", "key", row, [*used, *table.parameters, "only", "strong"])
     short = [cell.removeprefix(table.prefix) for cell in cells]
@@ -29,7 +29,7 @@ def _check_row(table: DeclaredTable, row: Values, cells: Collection[str]) -> Non
 
 
 def _check_baseline(table: DeclaredTable, column: Column, row: Values, declared: Sequence[Declaration]) -> None:
-    """An estimate against a baseline that nobody declared would be neither checked nor exported."""
+    """Requires the comparison to declare the row's baseline, so that its estimate is checked and exported."""
     subject = table.prefix + fill(column.cell, row)
     baselines = [name.removeprefix(table.prefix) for entry in declared for name in entry.baselines_of(subject)]
     wanted = fill(column.baseline, row)
@@ -56,7 +56,7 @@ def _check_column(table: DeclaredTable, column: Column, comparisons: Sequence[De
 
 
 def _check_ids(table: DeclaredTable, taken: set[tuple[str, str]]) -> None:
-    """`taken` has the id and the subject of each estimate so far, and gains those of this table."""
+    """Rejects invalid or repeated ids. `taken` has each estimate's id and subject so far, and gains this table's."""
     if not re.fullmatch(r"[\w.-]+", table.id):
         raise ValueError("its id names a file, so it takes only letters, digits, dots, hyphens and underscores")
     if table.id == "commands":

@@ -48,12 +48,12 @@ class Task:
     tabular: Sequence[View] = ()
     reinforce: Sequence[View] = ()
     studies: tuple[Study, ...] = ()
-    only: tuple[str, ...] = ()  # studies, or STUDY.GROUP; none: everything
-    deadline: float = math.inf  # by time.monotonic(): no run goes on after it
+    only: tuple[str, ...] = ()  # the studies or STUDY.GROUPs to run; empty for all
+    deadline: float = math.inf  # the time.monotonic() after which no run continues
 
     @property
     def outside(self) -> Study | None:
-        """The user's study from outside the tree, if any. It is then the only study."""
+        """The user's study from outside the repository, if any. It is then the only study."""
         return next((study for study in self.studies if study.directory), None)
 
     @property
@@ -65,7 +65,7 @@ class Task:
         return self.studies[0].hosts if self.studies else ()
 
     def uses_cost(self, *names: str) -> bool:
-        """Whether a study from outside the tree has one of these calibrated step costs."""
+        """Whether the user's own study has one of these calibrated step costs."""
         cells = self.outside.cells if self.outside else ()
         return any(f"{{{name}}}" in cell.option("step-cost") for cell in cells for name in names)
 
@@ -109,7 +109,7 @@ class Task:
         return study.run(replace(serial, name=calibration.CELL_NAME), amounts, 1, self.build, StepCosts())
 
     def design_calibration_run(self) -> Run | None:
-        """The run that calibrates the document's own program, or None if that is not run with a step cost."""
+        """The calibration run of the PPO document's PyTorch design, or None if that is not run with a step cost."""
         for study in [study_named("ppo")] if self.uses_cost("design") else self.all_studies:
             amounts = study.amounts_of(self.profile)
             for cell in study.cells:
