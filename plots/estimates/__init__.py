@@ -1,1 +1,1 @@
-"""The one path from records to estimates, which pages, verdicts and exports all read."""
+"""Computes the estimates that all pages, verdicts and exports read from the runs' records."""

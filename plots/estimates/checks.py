@@ -12,7 +12,7 @@ from plots.records import Record
 from prl.records import COMMAND
 from prl.statistics import Estimate
 
-# Workers read their clocks a little apart from the learner.
+# Workers and the learner read their clocks at slightly different moments.
 _WINDOW_TOLERANCE = 1.02
 _WINDOW_TOLERANCE_SECONDS = 1e-3
 # The fields of a record's configuration that describe the problem, with the options that set them.
@@ -23,7 +23,7 @@ OUT_OF_TURN = "its runs did not take turns with the baseline's"
 
 
 def bound_faults(estimate: Estimate, bound: Estimate) -> list[str]:
-    """A bound that was itself measured counts with the upper end of its interval."""
+    """Flags an estimate above its physical bound. For a measured bound, the upper end of its interval is used."""
     highest = bound.value if math.isnan(bound.high) else bound.high
     if estimate.n == 1 and estimate.value > highest:
         return [f"its only measurement lies above its physical bound of {bound.value:.3g}"]
@@ -45,8 +45,8 @@ def _phase_over_window(record: Record) -> str:
     longest = steps / record["steps_per_second"] * _WINDOW_TOLERANCE + _WINDOW_TOLERANCE_SECONDS
     # Tabular workers have no phases, only a total.
     workers = [worker for worker in seconds.get("workers", ()) if isinstance(worker, dict)]
-    # Older records timed the wait at each pause of asynchronous workers at their joint pace (pause_charge.hpp).
-    # A slower worker then collects for longer than the window, and only the fastest one cannot.
+    # Older records charged each pause of asynchronous workers at their joint speed (pause_charge.hpp). A slow worker's
+    # collection can then exceed the timed window, so only the shortest one is checked.
     is_charged = "turns" in record and record["configuration"]["schedule"] == "free-running"
     bounded = min if is_charged else max
     phases = {
@@ -65,7 +65,7 @@ def window_faults(cell: str, runs: Sequence[Record]) -> list[str]:
 
 
 def staleness_faults(plan: dict[str, Any], cells: Sequence[str]) -> list[str]:
-    """The fault of mixing stale and current records, between which something may have changed unrecorded."""
+    """Flags a mix of stale and current records, between which something unrecorded may have changed."""
     for origin in plan.get("stale", ()):
         if 0 < sum(cell in origin["cells"] for cell in cells) < len(cells):
             return ["some of its records were measured before a change, and others after it"]
@@ -73,12 +73,12 @@ def staleness_faults(plan: dict[str, Any], cells: Sequence[str]) -> list[str]:
 
 
 def turn_faults(pairs: Sequence[tuple[Record, Record]]) -> list[str]:
-    """The fault of pairs that did not take turns. A single pair has none, since it decides nothing anyway."""
+    """Flags pairs whose runs were not interleaved. A single pair passes, since it decides nothing anyway."""
     return [OUT_OF_TURN] if len(pairs) > 1 and any(split_pairs(pairs)) else []
 
 
 def _settings(record: Record, differs: set[str], machine_keys: Sequence[str]) -> dict[str, Any]:
-    """What the run says that it did, by option. What follows from an option that may differ is left out."""
+    """The run's recorded settings by option name, without those that follow from an option in `differs`."""
     configuration = record.get("configuration", {})
     settings = {option: configuration.get(key) for key, option in _PROBLEM.items()}
     if not differs & {*_PROBLEM.values(), "program"}:
@@ -98,7 +98,7 @@ def _planned(definition: dict[str, Any]) -> dict[str, Any]:
 def difference_faults(
     definitions: Sequence[dict[str, Any]], pairs: Iterable[tuple[Record, Record]], differs: set[str]
 ) -> list[str]:
-    """Compares the two sides' entries in the plan, and what the records of each pair say of themselves."""
+    """Flags undeclared differences between a configuration and its baseline, in the plan or in their records."""
     sides = []
     for first, second in pairs:
         # A run across hosts is meant to have other cores than one on a single host.

@@ -1,7 +1,6 @@
-"""The comparisons that apply to a set of records, with those that the columns of declared tables make.
+"""Finds the comparisons and tables that are declared for a set of records.
 
-Today's study files apply to all records, so plans that store no comparisons need none. Those that a plan stores add the
-studies whose files are not here.
+Those of built-in studies come from the repository's study files, and those of other studies from plan.json.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ def _stored_declarations(plan: dict[str, Any]) -> list[Declaration]:
         study = stored.get("study", "")
         if study in built_in_studies() and study not in plan.get("studies", ()):
             continue
-        # A plan is data from anywhere, so no function that it names is ever imported.
+        # A plan is untrusted data, so no function that it names is ever imported.
         if not any(":" in str(stored.get(key)) for key in ("quantity", "bound", "only_if")):
             entry = dict(stored, prefix="", id=str(stored.get("id", "")).removeprefix(f"{study}."))
             entry.pop("study", None)
@@ -66,7 +65,7 @@ def declared_tables(plan: dict[str, Any]) -> list[DeclaredTable]:
 
 @contextmanager
 def comparisons_read() -> Iterator[set[str]]:
-    """Yields a set that gains the id of every comparison that is read inside. The freeze holds those."""
+    """Yields a set that collects the ids of the comparisons read in the block, for experiments/freeze.py."""
     ids: set[str] = set()
     token = _read.set(ids)
     try:

@@ -1,4 +1,4 @@
-"""How much of the 5 % of error is left for a speedup's interval, by why its measurement ended."""
+"""The share of the 5 % significance level that is left for a speedup's interval after sequential stopping."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from prl.measuring.estimates import ERROR, error_after, speedup
 
 
 def _unrecorded(cells: list[str], sides: list[Runs]) -> list[dict[str, Any]]:
-    """Plans of earlier releases note no endings, so today's questions about these cells are put to their records."""
+    """Infers why the timings stopped by applying the current stopping rules, since older plans do not record it."""
     groups = [group for study in built_in_studies().values() for group in study.questions.values()]
     endings = []
     for question in (question for group in groups for question in group if question.against == cells[1]):
@@ -27,12 +27,15 @@ def _unrecorded(cells: list[str], sides: list[Runs]) -> list[dict[str, Any]]:
 
 
 def error_of(plan: dict[str, Any], cells: list[str], sides: list[Runs]) -> float:
-    """`cells` and `sides` are the subject's and the baseline's. Pairs that no question asked for have all the error."""
+    """The significance level of a speedup's interval, which is all of ERROR if no stopping rule applied.
+
+    `cells` has the names of the measured configuration and of its baseline, and `sides` has their runs.
+    """
     pairs = len(pairs_of(*sides))
     endings = [ending for ending in plan.get("endings", ()) if [ending["cell"], ending["against"]] == cells]
     errors = [ERROR]
     for ending in endings or (_unrecorded(cells, sides) if pairs else ()):
-        # An answer counts only if no later pairs were added, for another question or for a claim.
+        # An early stop counts only if no pairs were added afterwards, for another stopping rule or for a claim.
         is_answered = ending["ended"] == "answered" and ending["pairs"] == pairs
         errors.append(error_after(ending["tested_pairs"], is_answered))
     return min(errors)

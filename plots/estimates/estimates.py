@@ -30,7 +30,7 @@ from prl.statistics import ROUGH, Estimate, Statistic, bootstrap, interquartile_
 
 TIMING_ESTIMATORS = ("typical", "paired_ratio", "of_pairs")
 _TAIL = 0.025
-_FURTHEST_END = 1000.0  # as a multiple of the estimate
+_FURTHEST_END = 1000.0  # A rough interval that ends beyond this multiple of the estimate is shown as unbounded.
 _OVER_SEEDS: dict[str, Statistic] = {
     "mean": mean,
     "median": median,
@@ -57,19 +57,19 @@ def share_of_seeds(reached: int, seeds: int, tail: float = _TAIL) -> Estimate:
 
 
 def as_share_of_time(estimate: Estimate) -> Estimate:
-    """The rough interval of a few runs can reach beyond the whole time, which the share cannot."""
+    """Caps the interval of a share of time at 1, which the interval of a few runs can exceed."""
     return replace(estimate, high=1.0) if estimate.value <= 1 < estimate.high else estimate
 
 
 def _with_open_end(estimate: Estimate) -> Estimate:
-    """The rough interval of two unlike timings can end in the billions, which says only that its end is unknown."""
+    """Makes a huge upper end infinite. The interval of two very different timings can end in the billions."""
     if estimate.confidence == ROUGH and 0 < _FURTHEST_END * estimate.value < estimate.high:
         return replace(estimate, high=math.inf)
     return estimate
 
 
 def _within_the_ideal(estimate: Estimate, runs: Runs, may_be_negative: bool) -> Estimate:
-    """A rough interval can reach beyond the ideal speedup or below 0, which a loss cannot."""
+    """Clips an overhead's interval at the ideal speedup, and also at 0 unless the overhead `may_be_negative`."""
     if math.isnan(estimate.low):
         return estimate
     ideal = ideal_speedup(next(iter(runs.values())))
@@ -78,7 +78,7 @@ def _within_the_ideal(estimate: Estimate, runs: Runs, may_be_negative: bool) -> 
 
 
 def _within_the_runs(quantity: str, estimate: Estimate, runs: Runs) -> Estimate:
-    """A rough interval can begin before the first evaluation or end after the longest run, where nothing is known."""
+    """Limits an interval of steps or seconds to the observed range. An end beyond the longest run becomes infinite."""
     axis = kind_of(quantity).unit
     curves = [(run.get("curve", ()), return_key(run)) for run in runs.values()]
     evaluated = [point[axis] for curve, key in curves for point in curve if point.get(key) is not None]
@@ -87,19 +87,19 @@ def _within_the_runs(quantity: str, estimate: Estimate, runs: Runs) -> Estimate:
     taken = [run.get("counts", {}).get("environment_steps", 0) for run in runs.values() if axis == "steps"]
     end = float(max([*evaluated, *taken], default=math.inf))
     if estimate.value <= end < estimate.high:
-        # A seed that misses the target counts with its whole run in the restricted steps, which thus have an end.
+        # Restricted steps count a missed target as the whole run, so they cannot exceed the longest run.
         estimate = replace(estimate, high=end if quantity == "restricted_steps_to_target" else math.inf)
     return estimate
 
 
 def _is_timing(declaration: Declaration) -> bool:
-    """Whether the comparison is of times in pairs. What a seed learns does not depend on when it ran."""
+    """Whether the comparison is of paired timings, which depend on when the runs were made."""
     is_paired = declaration.estimator in ("paired_ratio", "of_pairs", "paired_geometric_mean")
     return is_paired and kind_of(declaration.quantity).depends_on == "timing"
 
 
 def _censoring_limit(quantity: str, values: list[float], runs: Runs) -> float:
-    """All seeds have the same steps, but a seed that misses the target may have needed any time beyond its own end."""
+    """Where the values are censored: at the fewest steps of any run, or the fewest seconds of a run that missed."""
     if kind_of(quantity).unit == "steps":
         return float(min(run["counts"]["environment_steps"] for run in runs.values()))
     ends = [run["curve"][-1]["seconds"] for run, value in zip(runs.values(), values, strict=True) if math.isinf(value)]
@@ -113,7 +113,7 @@ def censored_median(quantity: str, values: list[float], runs: Runs) -> Measured:
 
 
 def _as_remainder(estimate: Estimate, method: Method, sides: list[Runs], error: float) -> Estimate:
-    """Slower work keeps the interval of its pairs, but takes the value with which all losses add up."""
+    """Sets the overhead 'slower work' so that speedup and overheads add up to the ideal. Its interval only widens."""
     speedup = ratio_in_pairs(method, sides[0], sides[1], QUANTITIES["steps_per_second"], error=error)
     if speedup is None or math.isnan(estimate.value):
         return estimate
@@ -168,7 +168,7 @@ def _estimate(
 
 
 def _is_recorded(declaration: Declaration, needed: int, quantity: Function, sides: list[Runs]) -> bool:
-    """A run with fewer evaluations than are `needed` to hold a target has not missed it."""
+    """Whether all records have the quantity. For a target, each run must have at least `needed` evaluations."""
     runs = [run for side in sides for run in side.values()]
     if "target" in declaration.arguments and any(len(evaluation_returns(run)) < needed for run in runs):
         return False
@@ -181,7 +181,7 @@ def _is_recorded(declaration: Declaration, needed: int, quantity: Function, side
 
 
 class FinalRecords(RecordSet):
-    """Records that nobody changes any more, so that each estimate is made only once."""
+    """Records that no longer change, so that their estimates can be cached."""
 
     @cached_property
     def estimated(self) -> dict[str, Measured | None]:
@@ -246,13 +246,13 @@ class Estimates:
         return known[key]
 
     def _paired(self, declaration: Declaration, cells: list[str], sides: list[Runs]) -> tuple[list[Runs], float]:
-        """The runs that count, and the error that their interval may have."""
+        """The runs to use on each side of the comparison, and the significance level of its interval."""
         if not _is_timing(declaration):
             return sides, ERROR
         return in_turns(*sides) if self.method.in_turns else sides, error_of(self._plan, cells, sides)
 
     def target_window(self, cell: str) -> Window | None:
-        """The window of the configuration's group, if that has commands."""
+        """The window over which a target must be held, or None if the configuration's group has no user's command."""
         groups = {name: (entry.get("study"), entry.get("group")) for name, entry in self._plan.get("cells", {}).items()}
         members = [name for name, group in groups.items() if group == groups.get(cell)]
         return window_of([run for name in members for run in self.records.runs.get(name, {}).values()])
@@ -347,7 +347,7 @@ class Estimates:
         )
 
     def derived(self, name: str, estimate: Estimate, cells: Sequence[str], timed: bool = False) -> Measured:
-        """Traces an estimate that no declaration can express, such as a slope over several configurations.
+        """Adds an id and checks to an estimate that no declaration can express, such as a slope over configurations.
 
         Unless it is `timed`, it counts as a learning figure, which another machine must repeat.
         """
@@ -362,7 +362,7 @@ class Estimates:
         try:
             bounds = [bound(*pair) for pair in pairs_of(sides[0], sides[-1])] if bound else []
         except KeyError:
-            # Records of other programs need not say what a bound follows from.
+            # Records of other programs may lack the fields from which the bound is computed.
             return None
         return self.method.estimate(bounds) if bounds and not np.isnan(bounds).any() else None
 

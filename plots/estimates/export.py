@@ -37,7 +37,7 @@ def declared_estimates(records: RecordSet, only: Collection[str] = ()) -> list[M
 
 
 def numbers_of(estimate: Estimate) -> dict[str, Any]:
-    """JSON has no infinity, so a figure beyond the end of a run is null, and `censored` tells it from a missing one."""
+    """An estimate's JSON fields. Infinite and missing values are both null, and `censored` names the infinite ones."""
     figures = {"value": estimate.value, "low": estimate.low, "high": estimate.high}
     has_confidence = estimate.confidence != ROUGH and not math.isnan(estimate.low)
     return {

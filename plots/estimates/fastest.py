@@ -18,25 +18,25 @@ from prl.statistics import Estimate
 
 @dataclass(frozen=True)
 class Fastest:
-    """Configurations are named in full."""
+    """The ranking ('race') of a comparison's configurations ('subjects') and their baseline, by their full names."""
 
-    speedup: Measured  # the highest of a subject that nobody beats, with its interval widened for that choice
-    tied: tuple[str, ...]  # the other subjects that nobody beats
+    speedup: Measured  # the highest speedup of an unbeaten subject, with its interval widened for that selection
+    tied: tuple[str, ...]  # the other unbeaten subjects
     qualified: bool  # false if no subject meets the comparison's `only_if`
     winner: str = ""  # the subject or the baseline that beats each rival, if there is one
     baseline_is_beaten: bool = False
-    simplest: str = ""  # the one to use of all that nobody beats, which may be the baseline
-    beaten: frozenset[str] = frozenset()  # all that a rival beats, which may include the baseline
-    ahead: str = ""  # a subject that won every pair against the baseline, if that is still the one to use
+    simplest: str = ""  # the unbeaten configuration to recommend, which may be the baseline
+    beaten: frozenset[str] = frozenset()  # the configurations that a rival beats, which may include the baseline
+    ahead: str = ""  # a subject that won every pair against the baseline, although the baseline is recommended
 
     @property
     def named(self) -> tuple[str, ...]:
-        """The subjects that nobody beats. None is named unless the baseline is beaten."""
+        """The unbeaten subjects, or () unless the baseline is beaten."""
         return (self.speedup.subject, *self.tied) if self.baseline_is_beaten else ()
 
 
 def settings_of(records: RecordSet, cell: str) -> Settings:
-    """The configuration in the cell's records. Of another program, only the plan knows the workers."""
+    """A configuration's recorded settings. The plan gives the number of workers if the record lacks it."""
     workers = records.plan["cells"].get(cell, {}).get("workers", 1)
     return {"workers": workers, **next(iter(records.runs[cell].values())).get("configuration", {})}
 
@@ -52,12 +52,12 @@ def _qualifies(estimates: Estimates, declaration: Declaration, cell: str) -> boo
 
 
 def _gain(row: Measured) -> float:
-    """A ratio is not a number where both sides miss their target, and such a row comes last."""
+    """The row's sort key. Its ratio is NaN if both sides missed their target, and the row then ranks last."""
     return -math.inf if math.isnan(row.value) else row.value
 
 
 def _lead(estimates: Estimates, declaration: Declaration, first: str, second: str, rivals: int) -> Estimate | None:
-    """The first's gain over the second. A time to a target includes the luck of seeds, and so scatters more."""
+    """The speedup of `first` over `second`. A time to a target varies with the seed, so more scatter is assumed."""
     lead = estimates.head_to_head(declaration, first, second, rivals)
     if isinstance(lead, PairedEstimate) and kind_of(declaration.quantity).from_returns:
         return replace(lead, deviation=DEVIATION_OF_SEEDS)

@@ -1,4 +1,4 @@
-"""A configuration's losses (python/prl/losses.py), read from its estimates."""
+"""Reads a configuration's overheads (python/prl/losses.py) from its estimates."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def losses_in(estimates: ByComparison) -> Losses:
 
 
 def agreed_loss(records: RecordSet, estimates: ByComparison) -> str:
-    """The key of the largest loss if it beats every other in the pairs, and otherwise ''."""
+    """The key of the largest overhead, or '' unless the paired runs show that it exceeds every other."""
     if not has_losses(estimates):
         return ""
     speedup = estimates["speedup"]

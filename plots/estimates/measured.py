@@ -1,4 +1,4 @@
-"""An estimate that knows where it comes from."""
+"""An estimate together with its comparison, its configurations and the checks that it fails."""
 
 from __future__ import annotations
 
@@ -21,15 +21,15 @@ class Measured(Estimate):
     subject: str = ""
     baseline: str = ""
     cells: tuple[str, ...] = ()  # all configurations whose records went into it
-    basis: str = "native"  # or emulated, or projected
+    basis: str = "native"  # "native", "emulated" or "projected"
     oversubscribed: bool = False
     bound: float | None = None
-    faults: tuple[str, ...] = ()  # the checks that it fails; with any, it decides nothing
-    factor: float = 1.0  # by which it was scaled from the row that its id names
-    among: int = 1  # the interval is widened, so that its confidence holds for so many intervals at once
-    limit: float | None = None  # of a censored median: the steps or seconds up to which the runs tell it
-    depends_on: Dependence = "timing"  # from the kind of its quantity
-    unreached: tuple[str, ...] = ()  # of "subject" and "baseline", those in which at least half of the seeds missed
+    faults: tuple[str, ...] = ()  # the checks that it fails; an estimate that fails one decides no verdict
+    factor: float = 1.0  # the factor by which it was scaled from the exported estimate with the same id
+    among: int = 1  # the number of comparisons in the interval's Bonferroni correction
+    limit: float | None = None  # the steps or seconds beyond which a censored median is unknown
+    depends_on: Dependence = "timing"  # what the value varies with, which follows from the kind of its quantity
+    unreached: tuple[str, ...] = ()  # the sides ("subject", "baseline") where half or more of the seeds missed
 
     def scaled(self, factor: float) -> Measured:
         plain = super().scaled(factor)

@@ -1,4 +1,4 @@
-"""What is left of an estimate of the steps or seconds to a target, when at least half of the seeds miss it.
+"""Censors an estimate of the steps or seconds to a target when at least half of the seeds miss it.
 
 The typical seed then needs more than its run had. Any finite figure would measure the length of the runs.
 """
@@ -14,9 +14,9 @@ from plots.estimates.measured import Measured
 
 
 def with_misses(measured: Measured, declaration: Declaration, missed: Sequence[Sequence[bool]]) -> Measured:
-    """`missed` tells of each seed whether it missed: first the subject's seeds, and then the baseline's, if any.
+    """Censors the estimate. `missed` has a flag for each seed of the subject, and then of the baseline, if any.
 
-    The interval keeps its end on the known side, so that a verdict can still rest on that.
+    The interval keeps its uncensored end, so that a verdict can still rest on that.
     """
     sides = zip(("subject", "baseline"), missed, strict=False)
     unreached = tuple(side for side, seeds in sides if 2 * sum(seeds) >= len(seeds))

@@ -1,4 +1,4 @@
-"""Runs of two configurations are a pair if they have the same replicate number, which is their pass and their seed."""
+"""Pairs the runs of two configurations by replicate number, which sets their seed and their place in the run order."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def learn_the_same(first: Runs, second: Runs) -> bool:
 
 
 def split_pairs(pairs: Sequence[tuple[Record, Record]]) -> list[bool]:
-    """Which pairs have runs from two calls of the suite, or a run of another pair between their two."""
+    """For each pair, whether its runs come from two calls of the suite, or another pair's run came between them."""
     starts = [run.get("started_at", math.nan) for pair in pairs for run in pair]
     split = []
     for first, second in pairs:
@@ -38,7 +38,7 @@ def split_pairs(pairs: Sequence[tuple[Record, Record]]) -> list[bool]:
 
 
 def in_turns(first: Runs, second: Runs) -> list[Runs]:
-    """Both sides without their split pairs. If too few others are left, all stay, and the estimate fails a check."""
+    """Drops the pairs that split_pairs() flags. If too few would remain, all stay, and the estimate fails a check."""
     replicates = sorted(first.keys() & second.keys())
     split = {
         number for number, is_split in zip(replicates, split_pairs(pairs_of(first, second)), strict=True) if is_split

@@ -36,7 +36,7 @@ def quantity_of(declaration: Declaration, method: Method) -> Function:
 
 
 def _guessed_kind(quantity: str) -> QuantityKind:
-    """Functions that were written for earlier releases declare no kind, so their names must tell it."""
+    """Guesses a quantity's kind from its name, since functions written for earlier releases declare none."""
     name = quantity.rpartition(":")[2]
     if name.endswith("_per_second"):
         return SPEED
@@ -51,7 +51,7 @@ def kind_of(quantity: str) -> QuantityKind:
     """The kind of a standard quantity, or of a `module:function`."""
     kind = QUANTITY_KINDS.get(quantity)
     if ":" in quantity:
-        # quantity_of() reports a function that is not found.
+        # quantity_of() raises the error for a function that is not found.
         with suppress(ValueError):
             kind = getattr(_function("quantity", quantity, QUANTITIES), "kind", None)
     return kind or _guessed_kind(quantity)

@@ -17,7 +17,7 @@ from statistics import fmean, median
 from prl.records import COMMAND, Record, has_unit, return_key
 
 WINDOWED = ("steps_to_target", "restricted_steps_to_target", "seconds_to_target", "holds_target")
-_GAPS = 4  # between the five evaluations that hold a target in prl's own studies
+_GAPS = 4  # the number of gaps between the five evaluations that hold a target in prl's own studies
 _SHARE_OF_RUN = 0.1
 _MEANS_OF_100_EPISODES = (
     *("rollout/ep_rew_mean", "reward/reward", "Train/mean_reward", "Training/mean_reward"),
@@ -48,10 +48,13 @@ def is_hidden_by_rounding(record: Record, target: float) -> bool:
 class Window:
     axis: str
     width: float
-    averages_episodes: bool  # whether single episodes must lag as another row's running mean does
+    averages_episodes: bool  # whether to average single episodes, so that they lag like another trainer's running mean
 
     def _holds(self, places: list[float], margins: list[float]) -> bool:
-        """Frequent returns are averaged over each quarter of the window, in which the rarest ones come once."""
+        """Whether the mean return stays at the target, both cumulatively and in each quarter of the window.
+
+        `margins` are the returns minus the target, and `places` are their steps or seconds.
+        """
         if any(total < 0 for total in accumulate(margins)):
             return False
         ends = [bisect_right(places, places[0] + self.width * part / _GAPS) for part in range(_GAPS)]
@@ -72,7 +75,7 @@ class Window:
             if last < len(points) - 1:
                 counts = not ends_far_below
             else:
-                # The run's end cuts this window short. Last episodes must then outlast any earlier streak of luck.
+                # The run ends within this window. Training returns must then outlast any earlier lucky streak.
                 counts = key == "evaluation_return" or len(points) - first > longest_streak
             if counts and self._holds(places[first : last + 1], margins[first : last + 1]):
                 return points[first]

@@ -34,26 +34,26 @@ _DIVIDING = {"collect", "workers", "inference", "grain", "shards", "learner_thre
 
 @dataclass(frozen=True)
 class Ranked:
-    speedup: Measured  # in steps/s
-    factor: Measured | None  # None for a row that needs no stored seeds
+    speedup: Measured  # the speedup in steps/s
+    factor: Measured | None  # the steps to the target over the serial run's; None if no stored steps are used
     to_target: Measured
-    by_speed: bool = False  # it is ranked by `speedup`, although it lacks the serial digest
+    by_speed: bool = False  # whether it is ranked by steps/s although its digest differs from the serial run's
 
 
 @dataclass(frozen=True)
 class Ranking:
-    """The rows of one baseline. Configurations are named in full."""
+    """The ranking of the configurations that share one baseline, by their full names."""
 
     baseline: str
     rows: dict[str, Ranked]
-    winner: str = ""  # it may be the baseline, and is empty if the timings are too few
-    tied: tuple[str, ...] = ()  # the others that nobody beats
+    winner: str = ""  # the configuration to recommend, which may be the baseline; empty with too few timings
+    tied: tuple[str, ...] = ()  # the other unbeaten configurations
     excluded: dict[str, str] = field(default_factory=dict)  # why a row was not ranked
-    ahead: str = ""  # a row that won every pair against the baseline, if that is still the winner
+    ahead: str = ""  # a configuration that won every pair against the baseline, although the baseline is the winner
 
 
 def stored_steps(records: RecordSet, cell: str) -> dict[str, Any]:
-    """The cell's entry, which is empty if it has none. Raises RecordError for a damaged one."""
+    """The configuration's `stored_steps` in plan.json, or {}. Raises RecordError if they are damaged."""
     stored = (records.cell(cell) or {}).get("stored_steps", {})
     match stored:
         case {"steps": list(steps), "most_steps": int(most), "target": int() | float(), "machine": str()}:
@@ -65,7 +65,7 @@ def stored_steps(records: RecordSet, cell: str) -> dict[str, Any]:
 
 
 def _steps_by_seed(records: RecordSet, cell: str) -> list[int]:
-    """A seed that missed the target counts with its whole training. The list is empty unless most seeds held it."""
+    """Each seed's stored steps to the target, or all its steps if it missed. [] with too few seeds or successes."""
     stored = stored_steps(records, cell)
     steps = stored.get("steps", [])
     if len(steps) < FEWEST_SEEDS or 2 * steps.count(None) >= len(steps):
@@ -117,7 +117,7 @@ def _ranked(records: RecordSet, speedup: Measured) -> Ranked | None:
     if factor is _EXACTLY_ONE:
         return Ranked(speedup, None, speedup)
     by_speed = _has_same_updates(records, cell, baseline)
-    # With the serial run's own entry, the row should have had its digest, so the seeds do not describe what it learned.
+    # Stored steps that equal the serial run's assume its digest. This row has another digest, so they do not apply.
     if factor is None or stored_steps(records, cell) == stored_steps(records, baseline):
         return Ranked(speedup, None, speedup, by_speed) if by_speed else None
     to_target = replace(_derived(speedup, "speedup_to_target", quotient(speedup, factor)), basis="projected")
