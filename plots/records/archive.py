@@ -29,7 +29,7 @@ def _extract(archive: Path, scratch: Path) -> None:
 
 
 def records_in(folder: Path) -> Path:
-    """A result folder's records, or the folder itself if it is one of records."""
+    """The path of a result folder's records, which is the folder itself if it holds them directly."""
     if (folder / "plan.json").is_file():
         return folder
     return folder / "records" if any((folder / name).exists() for name in ("records", "records.tar.xz")) else folder

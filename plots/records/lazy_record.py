@@ -33,5 +33,5 @@ class _LazyRecord(Mapping[str, Any]):
 
 
 def read_lazily(path: Path, kind: str) -> dict[str, Any]:
-    """The file must outlive the result, which cannot be changed. A damaged file raises RecordError on first use."""
+    """A read-only record whose file is read on first use, and must still exist. Damage then raises RecordError."""
     return cast(dict[str, Any], _LazyRecord(path, kind))

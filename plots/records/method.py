@@ -1,4 +1,4 @@
-"""How records become figures: the estimate over launches, and when a target return counts as reached."""
+"""The statistical method: how repeated runs are summarised, and when a target return counts as reached."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ median_interval = typical
 
 @dataclass(frozen=True)
 class Method:
-    """Other values than the defaults give the earlier outcome of an amendment."""
+    """The defaults are the current method. Other values show what a verdict would be without an amendment."""
 
-    in_a_row: int = 5  # evaluations at or above a target
+    in_a_row: int = 5  # the consecutive evaluations that must reach a target
     medians: bool = True
-    knows_endings: bool = True  # otherwise a sample's size tells whether it was stopped early
-    in_turns: bool = True  # otherwise two runs are a pair however far apart they ran
+    knows_endings: bool = True  # whether the plan tells if sampling stopped early; if not, the sample size does
+    in_turns: bool = True  # whether a pair's runs must have been interleaved
 
     @property
     def centre(self) -> Statistic:
@@ -34,7 +34,7 @@ class Method:
     def ratio(
         self, numerators: Sequence[float], denominators: Sequence[float], among: int = 1, error: float = ERROR
     ) -> Estimate:
-        """The ratio of launches in turns. A single numerator is compared with all denominators, without an interval."""
+        """The ratio of paired runs. A single numerator is compared with all denominators, without an interval."""
         if among == 1 and not self.medians:
             return paired_ratio(numerators, denominators)
         return speedup(numerators, denominators, among, error if self.knows_endings else None)

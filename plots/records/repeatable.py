@@ -15,7 +15,7 @@ _SEED_AND_SIZES = ("seed", "workers", "environments", "shards", "steps", "steps_
 
 
 def _machines(records: RecordSet) -> set[str]:
-    """Stale records may come from another machine than the plan's."""
+    """The machines that made the records. Stale records may come from another one than the plan names."""
     machines = set()
     for origin in (records.plan, *records.plan.get("stale", ())):
         hardware = [origin["machine"].get(key) for key in ("cpu", "caches", "usable_cores")]
