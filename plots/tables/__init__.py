@@ -1,1 +1,1 @@
-"""Tables as views of estimates."""
+"""Builds the report's tables from estimates."""

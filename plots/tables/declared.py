@@ -105,7 +105,7 @@ def _row(table: DeclaredTable, rules: Rules, row: Values) -> Row:
 
 
 def _for_each_worker_count(table: DeclaredTable, records: RecordSet, rows: Iterable[Values]) -> Iterator[Values]:
-    """A row whose configuration has {workers} in its name stands for each one that the plan made of it."""
+    """Expands a row whose configuration has {workers} in its name into one row for each planned worker count."""
     planned = getattr(records, "plan", {}).get("cells", {})
     for row in rows:
         name = table.prefix + fill(table.needs[0], row)
@@ -118,7 +118,7 @@ def _for_each_worker_count(table: DeclaredTable, records: RecordSet, rows: Itera
 
 
 def filled_table(table: DeclaredTable, records: RecordSet, rows: Iterable[Values] | None = None) -> Table:
-    """`rows` take the place of the declared ones."""
+    """Builds a declared table from the records. If `rows` are given, they replace the declared ones."""
     rules = Rules(records, table.prefix.removesuffix("."))
     if rows is None:
         rows = named_function(table.rows)(rules, table.parameters) if isinstance(table.rows, str) else table.rows

@@ -14,7 +14,7 @@ from plots.verdicts import Kind, Verdict
 from plots.verdicts.evidence import Judged
 from prl.statistics import Estimate
 
-Cells = dict[str, str | Verdict]  # of a row, by heading
+Cells = dict[str, str | Verdict]  # one row's cells, by column heading
 
 
 @dataclass(frozen=True)
@@ -24,15 +24,15 @@ class Answered:
     heading: str
     answer: str
     table: Table
-    # The verdict on each reported figure, by its quantity and its row.
+    # The verdict on each of the document's figures, by its quantity and its row.
     figures: dict[tuple[str, str], Verdict] = field(default_factory=dict)
     notes: tuple[Block, ...] = ()  # shown after the table
     drawing: str = ""  # the name of the study's figure that goes with it
-    omits: tuple[str, ...] = ()  # the starts of the headings that the first page leaves to the CSV file
+    omits: tuple[str, ...] = ()  # prefixes of the columns that the overview page omits and the CSV file keeps
 
 
 def brief(verdict: Verdict) -> Verdict:
-    """Why something was not run can be long, and stands on the study's page."""
+    """Drops the reason from a verdict of 'not run'. That reason can be long, and the study's page has it."""
     return Verdict(Kind.NOT_RUN) if verdict.kind is Kind.NOT_RUN else verdict
 
 
@@ -43,7 +43,7 @@ def verdict_cells(verdict: Verdict, clause: str = "") -> Cells:
 
 
 def document_table(name: str, title: str, rows: Sequence[Cells], texts: int = 1) -> Table:
-    """The first `texts` columns name the rows. Another program's column is left out if it has no figure."""
+    """Builds a table whose first `texts` columns are labels. Another program's column is left out if it is empty."""
     ours = [heading for heading in rows[0] if "prl" in heading]
     kept = [key for key in rows[0] if key in (*ours, "reason") or any(row[key] != NOTHING for row in rows)]
     filled = [Row(tuple(row[key] for key in kept), any(row[key] != NOTHING for key in ours)) for row in rows]
@@ -53,13 +53,13 @@ def document_table(name: str, title: str, rows: Sequence[Cells], texts: int = 1)
 
 
 def sound(estimate: Estimate | None) -> Estimate | None:
-    """No sentence rests on an estimate that fails a check, or whose target was not reached."""
+    """The estimate if a sentence may quote it, or None if it fails a check or its target was not reached."""
     return None if estimate is None or faults_of(estimate) or unreached_cell(estimate) else estimate
 
 
 def answer_sentence(
     reported: str, results: Mapping[str, Estimate | None], show: Callable[[Estimate], str] = with_interval
 ) -> str:
-    """`reported` ends where the results begin. The key of each result has the words before its figure."""
+    """A sentence that begins with `reported` and lists the valid results, each after the words in its key."""
     parts = [f"{words} {show(estimate)}" for words, estimate in results.items() if estimate and sound(estimate)]
     return f"{reported} {' and '.join(parts) or 'there is no valid measurement'}."

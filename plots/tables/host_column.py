@@ -1,4 +1,4 @@
-"""What a released table or a curve adds where its rows span several hosts."""
+"""Adds the number of hosts to a table or to a curve's label, where runs span several hosts."""
 
 from __future__ import annotations
 
