@@ -1,4 +1,4 @@
-"""Criteria that were changed after their data was seen, with what the earlier ones make of today's records."""
+"""Criteria that were changed after their data was seen, and the verdicts that the earlier criteria would give."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ from plots.verdicts.summary import figure_rows
 
 @dataclass(frozen=True)
 class Amendment:
-    """experiments/amendments.toml describes the first four fields."""
+    """One change to a criterion. experiments/amendments.toml describes the first four fields."""
 
     earlier: str
     reason: str
     commit: str
     then: str
-    outcome: str  # of the earlier criterion on these records; empty where that needs other runs
+    outcome: str  # the earlier criterion's verdict on these records; empty if that needs other runs
     changes_verdict: bool
-    general: bool  # of the method, not of one experiment
+    general: bool  # whether it changes the method of all studies, rather than one experiment
 
 
 Amendments = dict[str, list[Amendment]]
@@ -33,7 +33,7 @@ Outcomes = Iterator[tuple[str, str, bool]]
 
 
 def _outcome(earlier: Judged, today: Judged) -> tuple[str, bool]:
-    """The earlier verdict with the first figure that gives it, and whether today's verdict is another."""
+    """The earlier criterion's verdict with its first deciding figure, and whether the current verdict differs."""
     kind = Kind.REFUTED if earlier.verdict.kind is Kind.MIXED else earlier.verdict.kind
     deciding = [one for one in earlier.evidence if one.n and one.verdict.kind is kind]
     deciding.sort(key=lambda one: (one.where != earlier.decided_by, one in today.evidence))

@@ -44,7 +44,7 @@ def outcome_of(gain: Measured) -> str:
 
 
 def control_table(rules: Rules, comparison: str, entries: Iterable[Mapping[str, str]], control: str) -> Table:
-    """A declared ratio of means beside its two sides. The table has its id. `entries` have a `cell` and a `label`."""
+    """A table of each mode's mean steps, its control's, and their ratio. `entries` have a `cell` and a `label`."""
     prefix = rules.estimates.prefix
     labels = {prefix + entry["cell"]: entry["label"] for entry in entries}
     rows = []

@@ -34,8 +34,8 @@ class Material:
     experiments: dict[str, Experiment]
     claims: list[Judged]
     studies: tuple[Study, ...]
-    only: tuple[str, ...] = ()  # the names of its studies, if it has only chosen ones
-    read: dict[str, set[str]] | None = None  # by study, the ids of the comparisons that its judge has read
+    only: tuple[str, ...] = ()  # the names of the selected studies; empty for all
+    read: dict[str, set[str]] | None = None  # by study, the ids of the comparisons that its verdicts used
 
     @cached_property
     def tested(self) -> set[str]:
@@ -72,7 +72,7 @@ class Material:
 
 
 def fair_verdict(claim: Judged, experiment: Experiment) -> Judged:
-    """Only a fair test refutes. One of another system, or with a threshold that the document never names, does not."""
+    """Withholds a verdict from a test of another system, and a refutation by a threshold that the document lacks."""
     why, kind = experiment.parameters.get("not_comparable"), claim.verdict.kind
     if why and kind is not Kind.NOT_RUN:
         verdict = Verdict(Kind.NOT_COMPARABLE, why)
@@ -105,14 +105,14 @@ def judge_study(study: Study, documents: Documents, records: RecordSet) -> list[
 
 
 def not_measured(experiments: dict[str, Experiment], documents: Documents, judged: Iterable[Judged]) -> list[Judged]:
-    """The claims that nothing here can be run for, each with why."""
+    """The claims that no study can test, each with the verdict 'not run' and its reason."""
     left = (documents.claims.keys() & experiments.keys()) - {claim.id for claim in judged}
     unmeasured = [experiments[name] for name in sorted(left)]
     return [conclude(experiment, documents, not_run(experiment.parameters["why"]), []) for experiment in unmeasured]
 
 
 def _studies(records: RecordSet) -> list[Study]:
-    """The studies of the tree, and then those that the plan brings along."""
+    """The built-in studies, and then the users' studies that plan.json stores."""
     stored = records.plan.get("studies", {})
     studies = [study for study in studies_of_plan(records.plan).values() if study.name not in stored]
     for name, entry in stored.items():
@@ -124,7 +124,7 @@ def _studies(records: RecordSet) -> list[Study]:
 
 
 def gather(folder: Path, only: Sequence[str] = ()) -> Material:
-    """The material of a folder. Raises RecordError for missing, torn or foreign records.
+    """Loads a folder's records and judges the claims. Raises RecordError for missing, damaged or foreign records.
 
     With `only`, it has only the studies of these names. Records are then read on first use, from an unpacked folder.
     """
