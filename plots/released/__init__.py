@@ -1,1 +1,1 @@
-"""What only programs that were written against earlier releases call (experiments/moved_modules.py)."""
+"""Compatibility code that only programs written for earlier releases call (experiments/moved_modules.py)."""

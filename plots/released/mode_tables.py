@@ -16,7 +16,7 @@ from plots.tables.declared import filled_table
 from plots.verdicts.rules import Rules, steps_per_second
 from prl.statistics import Estimate
 
-# A row's labels and the configurations that it needs. Its figures are made from their names.
+# A row's labels, and the names of the configurations from which its figures are computed.
 Entry = tuple[Sequence[str], list[str]]
 Figures = Callable[..., Sequence[str]]
 

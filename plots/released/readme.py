@@ -1,4 +1,4 @@
-"""The parts of a README whose sentences a program writes."""
+"""Fills in a README that has generated sentences as well as generated tables."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ LONG_GRID = readme.REFERENCE.with_name("grid")
 
 
 def with_tables(text: str, records: Path) -> str:
-    """Raises ValueError if the text has no part, an unknown one, or one without an end."""
+    """Fills in the generated parts. Raises ValueError if the text has none, an unknown one, or one without an end."""
     names = names_of_parts("README.md", text)
     if not names:
         raise ValueError("README.md has no comment such as <!-- table: speedup -->")

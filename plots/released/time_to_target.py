@@ -28,7 +28,7 @@ def passage_cells(rules: Rules, cell: str, threshold: float) -> tuple[str, ...]:
 def passage_table(
     identity: str, title: str, rules: Rules, entries: Iterable[Mapping[str, str]], threshold: float
 ) -> Table:
-    """`entries`: the `cell` and the `label` of each row."""
+    """The table of steps and seconds to the return `threshold`. Each entry has a row's `cell` and `label`."""
     prefix = rules.estimates.prefix
     entry = {"id": identity, "title": title, "prefix": prefix, "target": threshold, "oversubscribed": "oversubscribed"}
     entry["rows"] = list(map(dict, entries))

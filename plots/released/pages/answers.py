@@ -22,7 +22,7 @@ fastest_sentences = opening_sentences
 
 
 def fastest_sentence(workload: str, gains: Mapping[str, Estimate]) -> str:
-    """`gains`: by mode, the speedup of the simplest mode and then that of the one that was chosen as the fastest."""
+    """A sentence on the fastest mode. `gains` has the speedups of the simplest mode and then of the fastest."""
     surely = max((gain.low for gain in gains.values() if compared(gain) is Side.ABOVE), default=1.0)
     faster = [mode for mode, gain in gains.items() if compared(gain) is Side.ABOVE and gain.high >= surely]
     mode = (faster or list(gains))[-1]

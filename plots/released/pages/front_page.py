@@ -15,7 +15,7 @@ from plots.render.formats import number, percent, whole, with_interval
 
 
 def _speedup(speedup: Measured) -> str:
-    """An interval from 0 to infinity says nothing, and its middle would pass for a result."""
+    """Formats a speedup, or says 'inconclusive' if its interval reaches from 0 to infinity."""
     if speedup.low == 0 and math.isinf(speedup.high):
         return "inconclusive"
     return with_interval(speedup)

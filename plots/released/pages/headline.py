@@ -1,4 +1,4 @@
-"""Single tables of the PPO report, each with the verdict as its last column."""
+"""Single tables of the PPO document, each with the verdict as its last column."""
 
 from collections.abc import Callable
 from functools import partial

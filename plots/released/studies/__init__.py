@@ -1,4 +1,4 @@
-"""A study's section as one object, and the fronts through which released functions make declared tables."""
+"""A study's section as one object, and wrappers that build declared tables for the functions of earlier releases."""
 
 from __future__ import annotations
 
@@ -48,7 +48,10 @@ def declared_table(
 
 
 def front(study: str, table: str, runs: str = "rules") -> Callable[..., Table]:
-    """A function of an `experiment` and of a parameter named `runs`, which takes an object with its `records`."""
+    """Returns a function of two arguments that builds the declared table.
+
+    The first is `experiment`. The second has the name in `runs`, and takes an object that has `records`.
+    """
     signature = Signature([Parameter(name, Parameter.POSITIONAL_OR_KEYWORD) for name in ("experiment", runs)])
 
     def function(*arguments: Any, **keywords: Any) -> Table:

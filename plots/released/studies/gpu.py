@@ -1,4 +1,4 @@
-"""The section and the tables of the GPU as functions."""
+"""Functions that build the section and the tables of the study `gpu`."""
 
 from plots.released.studies import front
 

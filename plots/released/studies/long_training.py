@@ -30,7 +30,7 @@ def seconds_ratio_at_equal_steps(subject: Record, baseline: Record) -> float:
 
 
 def mode_rows(rules: Rules, parameters: Values) -> Iterator[Values]:
-    """The worker counts are the plan's, since they depend on the machine that ran it."""
+    """A row for each workload, mode and worker count. The counts depend on the machine, so they come from the plan."""
     for group, workload in parameters["workloads"].items():
         row = {"workload": workload, "serial": f"{group}-serial"}
         yield row | {"cell": row["serial"], "label": "serial"}
@@ -53,7 +53,7 @@ def _short_speedup(rules: Rules, row: Values) -> Measured | None:
 
 
 def _ratio(rules: Rules, row: Values) -> float | None:
-    """The long speedup over the short one, or None unless both pass their checks."""
+    """The speedup of the long training over that of the short timing, or None unless both pass their checks."""
     long = _long_speedup(rules, row)
     short = _short_speedup(rules, row)
     if not long or not short or long.faults or short.faults:
@@ -67,7 +67,7 @@ def long_over_short(rules: Rules, row: Values) -> str | None:
 
 
 def _steady_clause(rules: Rules, rows: list[Values]) -> str:
-    """Compares like with like, since a short timing has neither start-up nor evaluations."""
+    """A clause that compares long and short runs without start-up and evaluations, which short timings lack."""
     ratios = []
     for row in rows:
         steady = rules.estimates.of(f"{_STUDY}.steady_speedup", row["cell"])
@@ -80,7 +80,7 @@ def _steady_clause(rules: Rules, rows: list[Values]) -> str:
 
 
 def _sentences(rules: Rules, rows: list[Values]) -> Iterator[str]:
-    """A few seeds cannot tell close modes apart, so no mode is named as the fastest."""
+    """Sentences on the range of the speedups. They name no fastest mode, since a few seeds cannot rank close ones."""
     by_workload: dict[str, list[Measured]] = {}
     for row in rows:
         speedup = _long_speedup(rules, row)

@@ -1,4 +1,4 @@
-"""A prediction that the report does not print."""
+"""Predicts how many runs would settle an inconclusive claim, which the report does not print."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from plots.verdicts.evidence import Judged
 
 
 def what_would_settle(claim: Judged) -> str:
-    """The text is empty unless the claim is inconclusive."""
+    """A clause on what would settle an inconclusive claim, or '' for any other claim."""
     if claim.verdict.kind is not Kind.INCONCLUSIVE:
         return ""
     if FAILED_CHECK in claim.verdict.reason or NOT_RECORDED in claim.verdict.reason:

@@ -18,6 +18,6 @@ def seeds_evidence(where: str, what: str, reached: int, seeds: int, parameters: 
 
 
 def paired_difference(samples: NDArray[np.float64]) -> NDArray[np.float64]:
-    """Mean of first less second along the last axis."""
+    """The difference between the means of the two paired values on the last axis, for each resample."""
     means = samples.mean(axis=1)
     return np.asarray(means[:, 0] - means[:, 1])

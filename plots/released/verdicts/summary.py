@@ -1,8 +1,8 @@
-"""A count that earlier first pages gave."""
+"""Counts the documents' figures, as the overview page of earlier releases did."""
 
 from plots.render.blocks import Table
 
 
 def distinct_figures(summary: Table) -> int:
-    """How many figures the documents have there."""
+    """The number of distinct figures from the source documents in the summary table."""
     return len({(str(row.cells[1]).partition(",")[0], row.cells[2]) for row in summary.rows})

@@ -1,4 +1,4 @@
-"""What the module of a study took from the standard page."""
+"""Helpers of the standard page that the studies' modules imported in earlier releases."""
 
 from plots.released.studies import judge as judge
 from plots.render.blocks import Block, Details, Table

@@ -1,4 +1,4 @@
-"""The tables of less communication as functions, and the codecs' predicted times in words."""
+"""Functions that build the tables of the study `communication`, and sentences on the codecs' predicted times."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The section that the first page had on this study."""
+"""The section on the study `learning_at_scale` that the overview page had in earlier releases."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The table of the asynchronous server of a network as a function."""
+"""Builds the table of asynchronous parameter servers that train a neural network."""
 
 from plots.records import Record
 from plots.released.studies.parameter_servers.tables import table_of

@@ -1,4 +1,4 @@
-"""The section on the servers of a Q network as functions."""
+"""Builds the section on parameter servers that train a Q network."""
 
 from plots.released.studies.parameter_servers.tables import table_of
 from plots.render.blocks import Block, Heading

@@ -1,4 +1,4 @@
-"""An agreement of digests as a sentence."""
+"""Says in a sentence whether the compared runs have the same digest."""
 
 from plots.studies.ppo.bits import Agreement, outcome
 

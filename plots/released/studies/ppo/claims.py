@@ -1,3 +1,3 @@
-"""A function that serves every study."""
+"""Keeps the earlier import path of a function that all studies share."""
 
 from plots.verdicts.material import not_measured as not_measured

@@ -1,4 +1,4 @@
-"""The sentences that answer or follow the PPO report's tables."""
+"""The sentences that answer or follow the PPO document's tables."""
 
 from experiments.criteria.documents import Documents
 from plots.records import RecordSet
@@ -17,7 +17,7 @@ from plots.tables.document_table import sound as sound
 
 
 def networks_text(records: RecordSet) -> str:
-    """Empty if the tables' runs have one network."""
+    """A sentence that lists the networks of the tables' runs, or '' if they all have the same one."""
     cells = ("as_is.serial", "learning.document-n4", "as_is.torch-single")
     networks = sorted({network_of(records, cell) for cell in cells} - {""})
     return f"The networks in these records differ: {'; '.join(networks)}." if len(networks) > 1 else ""

@@ -1,4 +1,4 @@
-"""A type of the earlier figure of speedups."""
+"""A type alias that the speedup figure of earlier releases used."""
 
 from prl.statistics import Estimate
 

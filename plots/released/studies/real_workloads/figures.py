@@ -1,4 +1,4 @@
-"""Released fronts to the standard page's figures of time by phase and of learning curves."""
+"""Compatibility wrappers for the standard page's figures of time by phase and of learning curves."""
 
 from __future__ import annotations
 

@@ -7,6 +7,6 @@ last_return = epoch_return
 
 
 def python_break_even(experiment: Experiment) -> float:
-    """The seconds of a step from which a pool is faster, for a program with the steps/s that the experiment names."""
+    """The step cost in seconds above which a process pool is faster, given the steps/s that the experiment names."""
     figures = experiment.parameters["python"]
     return float((1 / figures["pool"] - 1 / figures["serial"]) / (1 - 1 / figures["workers"]))

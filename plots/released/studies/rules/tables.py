@@ -36,5 +36,5 @@ def narrow_learning_table(experiment: Experiment, records: RecordSet) -> Table:
 
 
 def staleness_table(cells: list[dict[str, str]], records: RecordSet) -> Table:
-    """`cells`: of each row its cell and label."""
+    """The table of policy lag. Each item of `cells` has a row's `cell` (its configuration) and `label`."""
     return declared_table("rules", "D3.staleness", None, records, cells)

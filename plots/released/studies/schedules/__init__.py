@@ -12,5 +12,5 @@ stragglers_table = front("schedules", "D3.stragglers")
 
 
 def burdens_of(schedule: dict[str, Any], burdens: list[dict[str, str]]) -> list[dict[str, str]]:
-    """The burdens that the schedule is measured with: all, or the ones that it names."""
+    """The straggler scenarios ('burdens') in which the schedule is measured: those that it names, or else all."""
     return [burden for burden in burdens if burden["name"] in schedule.get("burdens", [burden["name"]])]

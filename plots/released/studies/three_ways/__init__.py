@@ -14,7 +14,7 @@ ways_table = front("three_ways", "D3.ways")
 
 
 def judge_passages(values: list[float]) -> Verdict:
-    """Confirmed when every seed gets there, refuted when none does."""
+    """Confirms the claim if every seed reaches the target, and refutes it if none does."""
     reached = sum(map(math.isfinite, values))
     return judge_reached(reached, len(values), REPLICATES_AT_LEAST)
 
