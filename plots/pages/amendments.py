@@ -1,4 +1,4 @@
-"""The page of amendments, which states each once, and their tables by experiment for the CSV files."""
+"""The page that lists the criteria which were changed after data was seen, and their CSV tables by experiment."""
 
 from __future__ import annotations
 

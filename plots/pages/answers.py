@@ -1,4 +1,4 @@
-"""What opens the first page: the studies' own sentences, and how the claims fared."""
+"""The studies' opening sentences for the overview page, and the tally of verdicts on the documents' claims."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from plots.verdicts.material import Material
 
 
 def stated_claims(claims: Iterable[Judged]) -> list[Judged]:
-    """Ids such as D4.f1 are proposals for future work, which claim nothing."""
+    """The claims without ids such as D4.f1, which are a document's proposals for future work."""
     return [claim for claim in claims if not claim.id.startswith("D4.f")]
 
 

@@ -1,4 +1,4 @@
-"""A report of some studies alone: their names, their first page, and what the terminal shows of them."""
+"""A report of selected studies: their names, their first page, and what the terminal shows of them."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def study_names(plan: dict[str, Any]) -> list[str]:
 
 
 def chosen_studies(names: Iterable[str], known: Collection[str]) -> list[str]:
-    """STUDY.GROUP stands for its study. Raises ValueError for an unknown name."""
+    """The studies that `names` select, where STUDY.GROUP selects its study. Raises ValueError for an unknown name."""
     studies = [name if name in known else name.partition(".")[0] for name in names]
     for study in studies:
         if study not in known:
@@ -40,7 +40,7 @@ def chosen_studies(names: Iterable[str], known: Collection[str]) -> list[str]:
 
 
 def relinked(blocks: Iterable[Block], exists: Callable[[str], bool], prefix: str = "") -> list[Block]:
-    """Links get `prefix`. Where their page does not exist, a table keeps the text and a list loses the item."""
+    """Adds `prefix` to all links. A link to a missing page becomes text in a table, and is dropped from a list."""
 
     def is_dead(text: object) -> bool:
         return isinstance(text, Link) and not exists(text.page)
@@ -85,7 +85,7 @@ def first_page(records: RecordSet, pages: dict[str, list[Block]]) -> list[Block]
 
 
 def page_for_terminal(page: list[Block]) -> str:
-    """The sentences that open a page, and then its tables apart from the folded ones, and its notes."""
+    """A page as terminal text: its opening sentences, the tables that are not collapsed, and its notes."""
     title, *body = relinked((block for block in page if not isinstance(block, Note)), lambda _: False)
     opening = list(takewhile(lambda block: not isinstance(block, Heading | Table | Figure), body))
     printed = [title]

@@ -21,7 +21,7 @@ _TITLES = {
 
 
 def first_training(stopwatch: Path) -> Group:
-    """The first group of a stored run of the stopwatch."""
+    """The first group of a stored run of the study `stopwatch`."""
     run = gather(stopwatch / "records")
     (study,) = run.only
     return groups_of(run.records, study)[0]
@@ -37,7 +37,7 @@ def document_table(table: Table) -> Table:
 
 
 def libraries_table(samples: Path) -> Table:
-    """Trainings on one core: PPO beside the best-known libraries, and the one with the smallest lead."""
+    """The table of trainings on one core: PPO in the best-known libraries, and the row where prl leads least."""
     table = manual.libraries(samples)[0]
     if not isinstance(table, Table):
         raise ValueError(f"{samples} has no samples of other libraries")

@@ -1,4 +1,4 @@
-"""The first page's part on the documents' tables, which the studies' `document_tables` make."""
+"""The overview page's section on the source documents' tables, which the studies' `document_tables` make."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def _verdict_sentence(outcome: str, reason: str) -> str:
 
 
 def _verdicts_as_text(table: Table) -> str:
-    """What replaces the columns of verdicts and reasons, or '' if the rows need their own."""
+    """Sentences that replace the columns of verdicts and reasons, or '' if the table must keep those columns."""
     rows_of_sentence: dict[str, list[str]] = {}
     for label, *_, verdict, reason in (row.cells for row in table.rows):
         if isinstance(verdict, Verdict) and verdict.kind is not Kind.NOT_JUDGED:
@@ -55,14 +55,14 @@ def _verdicts_as_text(table: Table) -> str:
 
 
 def speedups_first(table: Table) -> Table:
-    """The steps/s follow the speedups, which a narrow screen would otherwise hide. The CSV file keeps its order."""
+    """Moves steps/s behind the speedups, which a narrow screen would otherwise hide. The CSV file keeps its order."""
     last = ("steps/s", "verdict", "reason")
     order = sorted(range(len(table.columns)), key=lambda index: table.columns[index].startswith(last))
     return replace(table.with_columns(order), data=table.data or table)
 
 
 def document_blocks(tables: Sequence[Answered], figures: Mapping[str, Figure]) -> list[Block]:
-    """`figures` are those of the studies' pages, by name. They come last, so that the tables stay together."""
+    """The documents' tables, and then their figures. `figures` has those of the studies' pages, by name."""
     blocks: list[Block] = [Heading(2, "The documents' tables"), Paragraph(_READING)]
     for answered in sorted(tables, key=lambda answered: answered.heading not in THREE_TABLES):
         table = speedups_first(replace(answered.table.without(*answered.omits), data=answered.table))

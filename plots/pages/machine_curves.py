@@ -22,7 +22,7 @@ class Machine:
     records: RecordSet
 
     def settings(self, cell: str) -> dict[str, Any]:
-        """What the first run of a configuration says that it did."""
+        """The recorded settings of a configuration's first run, without those that leave the work unchanged."""
         settings = dict(next(iter(self.records.runs[cell].values())).get("configuration", {}))
         settings.update(settings.pop("hyperparameters", {}))
         return {key: value for key, value in settings.items() if key not in _NOT_WORK}

@@ -98,7 +98,7 @@ def _warnings(machines: Sequence[Machine], workloads: Sequence[Workload]) -> lis
 
 
 def _grid_blocks(machines: Sequence[Machine]) -> list[Block]:
-    """The grids of quick runs, which have one worker count and so no curves. Empty unless all runs are quick."""
+    """Each machine's speedups by parallel mode and task, or [] unless all folders are of the quick profile."""
     if not all(is_quick(machine.records.plan) for machine in machines):
         return []
     grids = {machine.name: grid for machine in machines if (grid := grid_of(machine.records))}
@@ -144,7 +144,7 @@ def _estimates(records: RecordSet) -> dict[str, Any]:
 
 
 def write_comparison(folders: Sequence[Path], output: Path, only: Sequence[str], latex: bool) -> str:
-    """Returns the tables for a terminal. Raises ValueError if the folders have no workload in common."""
+    """Writes the page, and returns its text for a terminal. Raises ValueError if the folders share no workload."""
     with ExitStack() as archives:
         machines = []
         failures: list[Block] = []

@@ -120,7 +120,7 @@ def _share_row(target: Record) -> Row:
 
 
 def _target_blocks(folder: Path) -> list[Block]:
-    """Every speed target in the folder. Those that are no share of a limit are folded away."""
+    """Tables of the folder's speed targets. Targets that are not shares of a limit go into a collapsed section."""
     documents = _documents(folder, "targets_*.json", "speed targets")
     if not documents:
         return [_NO_SAMPLES]

@@ -23,7 +23,7 @@ _COLLECTION = "share of collection in the serial run's time"
 
 
 def speedup_limit(configuration: Record, collection_share: float, cores: int) -> float:
-    """The limit of a record's `configuration` over a serial run of the same work."""
+    """The highest possible speedup of a record's `configuration` over a serial run of the same work."""
     workers = configuration["workers"]
     learners = workers if configuration["agreement"] == "all-reduce" else configuration["learner_threads"]
     collection = collection_share / min(workers, cores)
@@ -39,7 +39,7 @@ def share_text(share: Estimate) -> str:
 
 
 def _kind_of_mode(configuration: Record) -> str:
-    """The name of all modes that have the same limit."""
+    """A label that is shared by all parallel modes with the same speedup limit."""
     if configuration["schedule"] != "lock-step":
         return "a pipeline with one worker" if configuration["workers"] == 1 else "pipelined and asynchronous threads"
     if configuration["agreement"] == "all-reduce":

@@ -31,7 +31,7 @@ def _without_empty_verdicts(table: Table) -> Table:
 
 
 def _with_rows(blocks: Iterable[Block], is_kept: Callable[[Row], bool]) -> list[Block]:
-    """The blocks with only the kept rows, and without a table or a fold that has nothing left."""
+    """The blocks with only the kept rows, and without tables or collapsed sections that become empty."""
     kept: list[Block] = []
     for block in blocks:
         if isinstance(block, Table):
@@ -66,7 +66,7 @@ def not_run_blocks(blocks: Iterable[Block]) -> list[Block]:
     tables = [block for block in all_blocks(blocks) if isinstance(block, Table)]
     counts = Counter(_reason(row) for table in tables for row in table.rows)
     del counts[None]
-    if len(counts) > 1:  # a row that gives no reason repeats a configuration whose other rows do
+    if len(counts) > 1:  # A row without a reason belongs to a configuration whose other rows give one.
         del counts[""]
     notes: list[Block] = [Paragraph(_OMITTED)] if counts.pop("not part of this profile", 0) else []
     if rows := tuple(Row((reason or "no record", str(count))) for reason, count in counts.items()):

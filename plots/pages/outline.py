@@ -14,7 +14,7 @@ PLACE = re.compile(r"\{(?P<id>[^{} ]+)(?P<percent> %)?(?P<seeds> seeds)?\}")
 
 
 def findings(outline: Outline, study: str, estimates: Iterable[Measured]) -> list[str]:
-    """Omits a sentence if one of its estimates is missing, is not finite, missed its target, or fails a check."""
+    """Fills in the findings. Omits any whose estimate is missing, is not finite, missed its target or fails a check."""
     usable = {row.id: row for row in estimates if math.isfinite(row.value) and not (row.faults or row.unreached)}
 
     def figure(place: re.Match[str]) -> str:

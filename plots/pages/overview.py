@@ -44,7 +44,7 @@ def _claim_row(material: Material, amendments: Amendments | None, claim: Judged)
 
 
 def claim_tables(material: Material, amendments: Amendments | None) -> list[Table]:
-    """One table for each document. Without `amendments` the lines have no marks, which need a legend."""
+    """A table of claims for each document. Without `amendments`, the marks † and ‡ are omitted."""
     tables = []
     for document, name in material.documents.names.items():
         claims = [claim for claim in material.claims if claim.id.startswith(f"{document}.")]
@@ -79,7 +79,7 @@ def stored_study_blocks(material: Material, first_page: Path) -> list[Block]:
     stored = first_page.resolve().parent.parent
     links = []
     for study in _unmeasured(material) if stored.name == "reference" else ():
-        # The stored page is of today's study, even where these records have its earlier form.
+        # The linked page has the study's current title, even if these records are of an earlier version.
         title = _title(built_in_studies().get(study.name, study))
         for page in sorted(stored.rglob(f"{study.name}/{first_page.name}")):
             links.append(Link(title, f"../{page.relative_to(stored).with_suffix('')}"))

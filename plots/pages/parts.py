@@ -9,7 +9,7 @@ _PART = re.compile(r"<!-- (\w+: \w+) -->\n(?:(?!<!--).)*(<!-- end -->)?", re.DOT
 
 
 def names_of_parts(page: str, text: str) -> list[str]:
-    """Raises ValueError if a part has no end."""
+    """The names of the page's generated parts. Raises ValueError if a part has no end."""
     places = _PART.findall(text)
     if endless := [name for name, end in places if not end]:
         raise ValueError(f"{page} lacks the <!-- end --> of <!-- {endless[0]} -->")
@@ -17,7 +17,7 @@ def names_of_parts(page: str, text: str) -> list[str]:
 
 
 def with_parts(page: str, text: str, parts: Mapping[str, str | None]) -> str:
-    """A part that is None stays as it is. Raises ValueError for an unknown part, or one without an end."""
+    """Replaces each generated part whose new text is not None. Raises ValueError for an unknown or unclosed part."""
     if unknown := [name for name in names_of_parts(page, text) if name not in parts]:
         raise ValueError(f"{page} asks for '{unknown[0]}', which is not one of {', '.join(parts)}")
 

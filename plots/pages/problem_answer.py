@@ -14,7 +14,7 @@ from plots.records import Record
 from plots.render.blocks import Block, MethodNotes, Recommendation
 from plots.render.text import literal
 
-# A timing switches these off or brings them forward, and a training takes them from the study's own options.
+# Short timings override these options, so the recommended command takes them from the study's own options.
 _OF_A_TIMING = (*TIMING_OPTIONS, "learning-starts", "evaluate-every", "final-episodes")
 
 
@@ -49,7 +49,7 @@ def preset_sentence(groups: Sequence[Group], study_options: Record) -> str:
 
 
 def _overruled(groups: Sequence[Group], fastest: Cell, study_options: Record) -> list[Block]:
-    """The answer of whole trainings in which the mode with the most steps/s was clearly later at the target."""
+    """Recommends another mode if whole trainings show that the one with most steps/s reaches the target later."""
     for group in groups:
         twins = {cell.name for cell in group.cells if cell.title == fastest.title}
         for race in group.winners("soonest") if group.timed and group.scaling == "strong" else ():
@@ -68,7 +68,7 @@ def _seems_contradicted(ranking: Ranking) -> bool:
 
 
 def problem_answer(groups: Sequence[Group], study_options: Record) -> list[Block]:
-    """The answer for the first group in which the workers share one problem."""
+    """The recommendation for the first strong-scaling group that can be ranked, or [] if there is none."""
     for group in groups:
         if not group.is_users or group.scaling != "strong" or len(group.baselines) != 1:
             continue

@@ -18,7 +18,7 @@ from collections.abc import Iterable, Mapping
 
 from plots.estimates.measured import Measured
 
-# The estimates of the stored runs, by the path from the root of the repository at which each run's pages begin.
+# The estimates of each stored run, keyed by the prefix of its pages' paths in the repository.
 StoredEstimates = Mapping[str, Iterable[Measured]]
 
 _QUOTE = re.compile(r"\[[\d,]+(?:\.(?P<decimals>\d+))?(?P<percent> %)?\]\[(?P<label>[\w-]+)\]")
@@ -57,7 +57,7 @@ def _value(stored: StoredEstimates, target: str, formula: str, low: str, high: s
 
 
 def with_current_figures(text: str, stored: StoredEstimates) -> str:
-    """Raises ValueError if a figure has no estimate, or its sentence no longer holds."""
+    """Updates each quoted figure. Raises ValueError if one has no estimate, or has left its sentence's range."""
     values = {label: _value(stored, *definition) for label, *definition in _DEFINITION.findall(text)}
 
     def current(quote: re.Match[str]) -> str:

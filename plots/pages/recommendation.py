@@ -1,4 +1,4 @@
-"""The answer for one task in words: the fastest mode, those tied with it, its main loss, and a command to paste."""
+"""The recommendation for one task: the fastest mode, those tied with it, its main overhead, and a command to paste."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def _with_tied(text: str, labels: Sequence[str]) -> str:
 
 
 def recommendation(records: RecordSet, ranking: Ranking, labels: Mapping[str, str], lead: str = "") -> str:
-    """`labels` has the name of each ranked configuration and of the baseline, ready for a page."""
+    """Sentences that say which mode to use. `labels` has the displayed name of each configuration and the baseline."""
     if not ranking.winner:
         return f"{lead}No mode is named, because none that can be ranked has {FEWEST} timings."
     tied = [labels[cell] for cell in ranking.tied]

@@ -45,7 +45,7 @@ def _parser(program: str) -> argparse.ArgumentParser:
 
 
 def _result_folder(folder: Path) -> Path:
-    """A report stands beside its records, not among them."""
+    """The default folder of a report, which contains its `records` folder or is named after its archive."""
     if folder.is_file():
         return folder.with_name(folder.stem.removesuffix(".tar"))
     return folder.parent if folder.name == "records" and records_in(folder) == folder else folder

@@ -18,7 +18,7 @@ from prl.modes import with_usual_spelling
 
 
 def failure_blocks(records: RecordSet) -> list[Block]:
-    """A configuration's later runs are skipped with the reason of the one that failed, which alone is listed."""
+    """The section on failed runs. It omits the runs that were skipped after their configuration had failed."""
     reasons = dict(records.plan["failures"])
     seen = set()
     commands = []

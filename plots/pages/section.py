@@ -31,7 +31,7 @@ def _without(blocks: list[Block], outline: Outline) -> list[Block]:
 
 
 def section_blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
-    """A table or a figure that the page does not name still gets its file."""
+    """The blocks of a study's results. Tables and figures that its [page] does not name are saved but not shown."""
     if whole_section := own_function(study, "blocks"):
         return list(whole_section(study, documents, records, stated))
     outline = study.outline

@@ -19,7 +19,7 @@ def setting_text(value: object) -> str:
 
 
 def core_distance_text(records: RecordSet) -> str:
-    """How often a virtual machine's cores were displaced in timed runs; empty where nobody has looked."""
+    """The core-to-core latency and how often virtual cores were badly placed, or '' if no run recorded them."""
     seen = [record["cores"] for runs in records.runs.values() for record in runs.values() if "cores" in record]
     if not seen:
         return ""

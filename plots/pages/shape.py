@@ -1,4 +1,4 @@
-"""The shape of every study's page: question, answer, one figure, one table, method, commands, and the rest folded."""
+"""The layout of every study's page: question, answer, one figure, one table, method, commands, the rest collapsed."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def is_of_stopwatch(block: Block) -> bool:
 
 
 def _folded(blocks: Sequence[Block]) -> list[Block]:
-    """One fold under each heading. That of a subsection also names its section."""
+    """Makes a collapsed section of the blocks under each heading. A subsection's title also names its section."""
     section = "The main experiment"
     parts: list[tuple[str, list[Block]]] = [(section, [])]
     for block in blocks:
@@ -65,15 +65,15 @@ def _folded(blocks: Sequence[Block]) -> list[Block]:
 
 
 def shaped(section: Sequence[Block], figure: str = "", table: str | None = "") -> Shape:
-    """The first question counts. Where the named figure or table is missing, the first one takes its place.
+    """Arranges a section's blocks around its first question and the named figure and table.
 
-    If `table` is None, all tables are folded.
+    If the figure or table is missing, the first one takes its place. If `table` is None, all tables are collapsed.
     """
     figures = sorted(_all(section, Figure), key=lambda block: block.name != figure)
     tables = [block for block in _all(section, Table) if table is not None and without_rows_not_run([block])]
     tables.sort(key=lambda block: block.id != table)
     shown: list[Block] = [*figures[:1], *tables[:1]]
-    # An open table of speedups is followed by the table that says what limits them.
+    # A table of speedups that is not collapsed is followed by the table of their overheads.
     explanations = [block.id.removesuffix(".speedup") + ".losses" for block in tables[:1]]
     shown += [block for block in tables[1:] if block.id in explanations]
     shown = [*filter(is_of_stopwatch, section), *(block for block in shown if not is_of_stopwatch(block))]

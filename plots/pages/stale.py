@@ -10,7 +10,7 @@ from plots.render.text import literal
 
 
 def _names_by_reason(records: RecordSet, only: str) -> dict[str, list[str]]:
-    """Names as ONLY takes them: a study if all its records are stale for one reason, and else its stale groups."""
+    """What is stale, by reason: a study's name if all its records share the reason, or else each stale STUDY.GROUP."""
     groups: dict[str, dict[str, set[str]]] = defaultdict(lambda: defaultdict(set))
     for name in records.runs:
         study = records.study_of(name)

@@ -23,7 +23,7 @@ STOPWATCH = Paragraph(
 
 
 def with_stopwatch_link(blocks: Iterable[Block], folder: Path) -> list[Block]:
-    """The blocks of a page in `folder`. Only below results/ can a relative link reach the stored page."""
+    """Links the STOPWATCH paragraph to the stored page if `folder` is below results/, where a relative link works."""
     folder = folder.resolve()
     pointer = STOPWATCH
     if folder.is_relative_to(_RESULTS):
@@ -41,7 +41,7 @@ def timed_trainings(records: RecordSet) -> list[Group]:
 
 
 def missing_headline(records: RecordSet) -> list[Block]:
-    """A sentence that says why the planned headline has no runs. The list is empty if it has some."""
+    """A sentence that says why the whole training on HalfCheetah-v5 was not timed, or [] if it was."""
     reason = records.missing.get(f"{STOPWATCH_STUDY}.{HEADLINE_GROUP}-serial")
     if not reason or timed_trainings(records):
         return []
@@ -65,7 +65,7 @@ def page_blocks(groups: list[Group]) -> list[Block]:
 
 
 def after_headline(grid: list[Block]) -> list[Block]:
-    """The grid's blocks as a section of their own, which needs no pointer to the stored stopwatch."""
+    """Puts the grid's blocks under a heading of their own, and drops the STOPWATCH paragraph."""
     section: list[Block] = [Heading(2, "The first rounds of four tasks, in more modes")] if grid else []
     for block in grid:
         if isinstance(block, Heading):
@@ -76,7 +76,7 @@ def after_headline(grid: list[Block]) -> list[Block]:
 
 
 def screen_blocks(groups: list[Group]) -> list[Block]:
-    """The same for a terminal, where each table follows its sentence."""
+    """The terminal's form of page_blocks(), in which each table follows its sentence."""
     blocks: list[Block] = []
     for group in groups:
         blocks += [Paragraph(_answer(group)), whole_runs.table(group), whole_runs.command(group)]

@@ -1,4 +1,4 @@
-"""A study's page: its section in the common shape, the commands, and each claim with its evidence."""
+"""A study's page: its section in the common layout, the commands, and each claim with its evidence."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ from plots.verdicts.material import Material
 _INTERVALS = "Unmarked brackets hold 95 % intervals. n counts seeds or timings; a ratio uses only those with a pair."
 _MOST_ROWS = 14
 _FEWEST_ROWS = 8
-# A command prints up to 80 lines. The others are for its plan, the warnings on the machine, and the page's path.
+# A command prints up to 80 lines. The page leaves some for the plan, the warnings on the machine, and its own path.
 _PRINTED_LINES = 64
 _LINES_FOR_NOTES = 9
 
@@ -97,7 +97,7 @@ def claim_section(material: Material, amendments: Amendments, claim: Judged) -> 
 
 
 def commands_table(material: Material, study: Study) -> Table:
-    """Every finished run. Plans of the first release have no commands, so there the record's own is shown."""
+    """The command of every finished run. Plans of the first release have none, so it then comes from the record."""
     names, rows = {cell.name for cell in study.cells}, []
     for run in material.records.plan["runs"]:
         record = material.records.runs.get(run["cell"], {}).get(run["replicate"])
@@ -153,7 +153,7 @@ def _lines(blocks: list[Block]) -> int:
 
 
 def _short_answer(opening: list[Block]) -> list[Block]:
-    """The first recommendation with its command, or else the findings. A warning in bold concerns all tables."""
+    """The first recommendation with its command, or else the findings, and then the warnings that begin in bold."""
     advice = [block for block in opening if isinstance(block, Recommendation | Command)][:2]
     advice[1:] = [block for block in advice[1:] if isinstance(block, Command)]
     warnings = [block for block in opening if isinstance(block, Caveat) and block.text.startswith("**")]

@@ -16,7 +16,8 @@ from plots.verdicts.rules import BESIDE
 
 # fair_verdict() gives these reasons to the evidence of a criterion that cannot refute its claim.
 _OUTCOMES = {"criterion met": Kind.CONFIRMED, "criterion missed": Kind.REFUTED}
-_MARKS = ("", NOTHING, BESIDE.reason, "oversubscribed", "control", *_OUTCOMES)  # these stay in the verdict's cell
+# These reasons stay in the verdict's own column.
+_MARKS = ("", NOTHING, BESIDE.reason, "oversubscribed", "control", *_OUTCOMES)
 _REASONS = {
     "n = ": "There are too few runs.",
     "no interval": "The runs give no interval.",
@@ -54,7 +55,7 @@ def _usual_reason(claim: Judged) -> str:
 
 
 def reason_cell(claim: Judged) -> str:
-    """One sentence. Why a claim was not run can be long, and stands in its evidence."""
+    """The verdict's reason in one sentence. Why a claim was not run can be long, so only its evidence says that."""
     reason = claim.verdict.reason
     if claim.verdict.kind is Kind.NOT_RUN:
         return NOTHING
@@ -62,7 +63,10 @@ def reason_cell(claim: Judged) -> str:
 
 
 def deciding_evidence(claim: Judged) -> list[Evidence]:
-    """A measurement with the claim's outcome, a close one for a close claim. A mixed claim gets one of each side."""
+    """A measurement that supports the verdict, preferably a close one if the verdict is close.
+
+    A mixed verdict gets one measurement that confirms the claim and one that refutes it.
+    """
 
     def rank(row: Evidence) -> tuple[bool, bool]:
         is_close = claim.verdict.is_close and bool(row.verdict.open_cells & claim.verdict.open_cells)

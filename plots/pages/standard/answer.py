@@ -20,7 +20,7 @@ from prl.measuring.ranking import ahead_sentence
 
 
 def _outcome(group: Group, race: Fastest, beat: str) -> str:
-    """The first clause of a sentence. `beat` says what it is to beat a rival, as 'ran faster than' does."""
+    """A clause that names the winner or the ties. `beat` is its verb phrase, such as 'ran faster than'."""
     if reason := why_undecided(race):
         return f"The runs cannot show which configuration {beat} the others, since {reason}"
     names = [f"**{literal(group.known[name].title)}**" for name in unbeaten(race)]
@@ -34,7 +34,7 @@ def _outcome(group: Group, race: Fastest, beat: str) -> str:
 
 
 def _unranked(group: Group, race: Fastest) -> str:
-    """A clause on the table's highest speedup, if its row was left out of the race."""
+    """A clause on the table's highest speedup, if its row was left out of the ranking."""
     speedups = [cell.estimates["speedup"] for cell in group.having("speedup") if cell.baseline == race.speedup.baseline]
     highest = max(speedups, key=lambda speedup: speedup.value, default=race.speedup)
     if highest.value <= race.speedup.value or highest.subject == race.speedup.subject:
@@ -68,7 +68,7 @@ def speed_sentences(group: Group) -> Iterator[str]:
 
 
 def _stopwatch_sentences(group: Group) -> Iterator[str]:
-    """The baseline's seconds, and then the race if any seed held the target."""
+    """Sentences on the baseline's time to the target, and on the ranking if any seed held the target."""
     for cell in (group.baselines or group.measured)[:1]:
         if seconds := cell.estimates.get("launch_seconds"):
             held = f"{held_seeds(cell.estimates['held_share'])} seeds held a return of {cell.target:g}"
@@ -80,7 +80,7 @@ def _stopwatch_sentences(group: Group) -> Iterator[str]:
 
 
 def learning_sentences(group: Group) -> Iterator[str]:
-    """The final results answer where no seed held a target."""
+    """Sentences on what held the target soonest, or on the final results if no seed held a target."""
     if group.times_whole_runs:
         yield whole_runs.sentence(group)
         return
@@ -109,7 +109,7 @@ def learning_sentences(group: Group) -> Iterator[str]:
 
 
 def _time_sentences(group: Group) -> Iterator[str]:
-    """The largest loss of the highest sound speedup, or else the phases of the baseline."""
+    """A sentence on the largest overhead of the highest valid speedup, or else on the baseline's time by phase."""
     sound = [cell for cell in group.with_losses if not cell.oversubscribed and not cell.estimates["speedup"].faults]
     if sound:
         cell = max(sound, key=lambda cell: cell.estimates["speedup"].value)
@@ -131,7 +131,7 @@ def _time_sentences(group: Group) -> Iterator[str]:
 
 
 def answer(groups: Sequence[Group], most: int = MOST_FINDINGS) -> list[str]:
-    """Earlier groups come first, but speed leaves room for a sentence on learning. The tables mark every winner."""
+    """Up to `most` opening sentences. Those on speed come first, but leave room for one on learning."""
     topics = []
     for sentences_of in (speed_sentences, learning_sentences, _time_sentences):
         sentences = []

@@ -1,4 +1,4 @@
-"""What the standard page adds for rows that are commands: a recommendation, their resources and their sources."""
+"""What the standard page adds for a user's commands: a recommendation, their resources and the logs that were read."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def _late_speed(cell: Cell) -> float:
 
 
 def recommendation(group: Group, lead: str) -> list[Block]:
-    """The time to the target decides if it tells the rows apart. Otherwise steps/s do, unless it contradicts them."""
+    """Recommends a row by its time to the target, or else by its steps/s if those times do not contradict that."""
     if not group.commands or not group.timed or len(group.cells) < 2 or group.has_stopwatch:
         return []
     if crashed := [cell for cell in group.commands if cell.traceback]:
@@ -111,7 +111,7 @@ def recommendation(group: Group, lead: str) -> list[Block]:
         if best is baseline:
             text += ", since no ranked configuration was clearly faster."
         elif best.estimates["speedup"].low < 1:
-            # One very fast run widens the interval at both ends, but does not take the victory away.
+            # One very fast run widens the interval at both ends, although the row still wins its pairs.
             speedup = best.estimates["speedup"]
             text = f"{lead}By steps/s, **{titles([best])}** beat {titles([baseline])} in their pairs of runs."
             text += f" Its speedup of {with_interval(speedup)} scatters too much to say by how much."

@@ -25,9 +25,9 @@ class Point:
 class Curve:
     study: str
     group: str
-    title: str  # of the group
+    title: str  # the group's title
     scaling: str
-    mode: str  # with the number of hosts, where there are several
+    mode: str  # the parallel mode, with the number of hosts if there are several
     baseline: str
     baseline_workers: int
     points: tuple[Point, ...]  # by ascending workers, without the baseline
@@ -35,7 +35,7 @@ class Curve:
 
 
 def _by_hosts(points: list[Point]) -> list[list[Point]]:
-    """A sweep that takes more hosts as it grows is one curve. Rows on one host always have a curve of their own."""
+    """Splits points into curves by their hosts. Points on several hosts share a curve if no worker count repeats."""
     spanning = [point for point in points if point.hosts > 1]
     grows = len({point.workers for point in spanning}) == len(spanning)
     lines = defaultdict(list)
@@ -62,6 +62,6 @@ def curves_of(group: Group) -> list[Curve]:
 
 
 def scaling_curves(records: RecordSet) -> list[Curve]:
-    """Of all studies that have the standard comparisons."""
+    """The scaling curves of all studies that have the standard comparisons."""
     studies = dict.fromkeys(entry.study for entry in declarations(records.plan) if entry.optional)
     return [curve for study in studies for group in groups_of(records, study) for curve in curves_of(group)]

@@ -40,7 +40,7 @@ _WORDS = {
 
 @dataclass(frozen=True)
 class Cell:
-    """One configuration. Its texts are plain, and need literal() on a page."""
+    """One configuration. Its texts are unescaped, so a page must pass them through literal()."""
 
     name: str
     label: str  # its parallel mode, or its name in the study where the mode does not tell it apart
@@ -50,11 +50,11 @@ class Cell:
     runs: dict[int, Record]
     estimates: dict[str, Measured]  # by the id of the standard comparison
     target: float | None
-    has_clear_loss: bool = False  # whether its pairs agree on the largest loss
+    has_clear_loss: bool = False  # whether its paired runs agree on the largest overhead
     is_command: bool = False
-    csv_label: str = ""  # where it differs from the label, since programs select the rows of CSV files by it
-    study_label: str = ""  # the label before it gave way to the mode's name, which the other CSV files keep
-    mode: str = ""  # the name of its mode in prl.modes, if that has it
+    csv_label: str = ""  # the label in the standard tables' CSV files, by which programs select rows
+    study_label: str = ""  # the label before the mode's name replaced it, which the other CSV files keep
+    mode: str = ""  # the name of its mode in prl.modes, or '' if the mode is not listed there
 
     @property
     def title(self) -> str:
@@ -82,7 +82,7 @@ class Cell:
 
     @property
     def is_partly_reported(self) -> bool:
-        """Whether its reports cover so little of its runs that the training may have happened outside them."""
+        """Whether its log lines cover so little of its runs that the training may have happened outside them."""
         shares = [run.get("reported_share", 1) for run in self.runs.values()]
         return bool(shares) and median(shares) < _LEAST_REPORTED_SHARE
 
@@ -98,7 +98,7 @@ class Cell:
 
     @property
     def above_bound(self) -> bool:
-        """The report's check fails only once the whole interval lies above the bound."""
+        """Whether the speedup exceeds its physical bound. A check fails only if the whole interval does."""
         speedup = self.estimates.get("speedup")
         return speedup is not None and speedup.bound is not None and speedup.value > speedup.bound
 
@@ -112,7 +112,7 @@ class Cell:
 
     @property
     def baseline(self) -> str:
-        """Empty if it was compared with none."""
+        """The name of its baseline, or '' if it has none."""
         return next((estimate.baseline for estimate in self.estimates.values() if estimate.baseline), "")
 
 
@@ -124,12 +124,12 @@ class Group:
     scaling: str
     timed: bool
     cells: tuple[Cell, ...]
-    known: dict[str, Cell]  # all of the study by name, since a baseline may be another group's
-    declared: tuple[Declaration, ...]  # the standard comparisons of its cells
+    known: dict[str, Cell]  # all of the study's configurations by name, since a baseline may be in another group
+    declared: tuple[Declaration, ...]  # the standard comparisons of its configurations
     records: RecordSet
 
     def having(self, *comparisons: str) -> list[Cell]:
-        """The cells with an estimate of any of these."""
+        """The configurations that have an estimate for any of these comparisons."""
         return [cell for cell in self.cells if cell.estimates.keys() & comparisons]
 
     @property
@@ -155,12 +155,12 @@ class Group:
 
     @property
     def is_users(self) -> bool:
-        """A built-in study explains its design in its own text, so it gets fewer marks and warnings."""
+        """Whether this is a user's study. A built-in one explains its own design, so it gets fewer warnings."""
         return self.study in self.records.plan.get("studies", {})
 
     @property
     def shows_speed(self) -> bool:
-        """Groups that show only convergence have their steps/s, and nothing else on speed."""
+        """Whether the page analyses the group's speed. A group that shows only convergence has just its steps/s."""
         return any(entry.quantity == "learning_microseconds" for entry in self.declared)
 
     @property
@@ -169,14 +169,14 @@ class Group:
 
     @property
     def times_whole_runs(self) -> bool:
-        """Whether its stopwatch times one seed, in rows that take turns."""
+        """Whether the group times whole trainings of one seed, which take turns on the machine."""
         return any(entry.quantity == "whole_run_seconds" for entry in self.declared)
 
     @property
     def doubt_of_steps(self) -> str:
         """Why steps and steps/s cannot rank its rows, or '' if they can."""
         if self.has_stopwatch:
-            return ""  # Only its seconds rank its rows.
+            return ""  # Whole trainings are ranked by their seconds alone.
         cells = [*self.measured, *self.baselines]
         if any(cell.lacks_unit for cell in cells):
             return "the unit of the steps is unknown (add `--steps-factor` or `--steps-tag`)"
@@ -185,7 +185,7 @@ class Group:
         return ""
 
     def winners(self, race: str) -> list[Fastest]:
-        """Of the race `fastest` or `soonest`, one for each baseline."""
+        """One ranking for each baseline. `race` is 'fastest' for steps/s, or 'soonest' for reaching the target."""
         races = [entry for entry in self.declared if entry.id.startswith(f"{self.study}.{race}_")]
         if self.doubt_of_steps:
             races = [entry for entry in races if entry.quantity == "seconds_to_target"]
@@ -193,7 +193,7 @@ class Group:
 
 
 def why_undecided(race: Fastest) -> str:
-    """Empty if the runs can name a winner."""
+    """Why the runs cannot name a winner, or '' if they can."""
     if race.speedup.faults:
         return "the comparison failed a check"
     if race.speedup.oversubscribed and race.speedup.quantity != "steps_to_target":
@@ -202,7 +202,7 @@ def why_undecided(race: Fastest) -> str:
 
 
 def unbeaten(race: Fastest) -> tuple[str, ...]:
-    """The winner, or else the subjects that nobody beats, if the baseline is beaten. The simplest comes first."""
+    """The winner, or else the unbeaten configurations if the baseline is beaten. The simplest comes first."""
     if why_undecided(race):
         return ()
     if race.winner:
@@ -225,7 +225,7 @@ def workload_name(configurations: Iterable[dict[str, Any]]) -> str:
 
 
 def load_warning(records: RecordSet, cells: Iterable[str]) -> str:
-    """Empty unless at least a quarter of these cells' runs met a busy machine."""
+    """A warning if the machine was busy in at least a quarter of these configurations' runs, or else ''."""
     runs = [run for cell in set(cells) for run in records.runs.get(cell, {}).values()]
     loads = [run["other_load"] for run in runs if "other_load" in run]
     busy = sum(load > RUN_LIMIT for load in loads)
@@ -238,7 +238,7 @@ def load_warning(records: RecordSet, cells: Iterable[str]) -> str:
 
 
 def work_factor(cell: Cell, baseline: Cell) -> float:
-    """Its updates a step over the baseline's. It is 1 where they hardly differ, or are not recorded."""
+    """The configuration's updates per step over the baseline's, or 1 if they hardly differ or are not recorded."""
     ours, theirs = (median(map(updates_per_step, side.runs.values())) for side in (cell, baseline))
     factor = ours / theirs if theirs else math.nan
     return factor if factor > SAME_WORK or factor < 1 / SAME_WORK else 1.0
@@ -263,7 +263,7 @@ def _listed_mode(settings: dict[str, Any]) -> str:
     for row in MODES:
         options = row.options
         is_like = words == _mode(options | {"learner_threads": int(options.get("learner-threads", 1))})
-        # Only the way of the all-reduce tells MPI's two rows apart.
+        # Two of the MPI modes differ only in their all-reduce algorithm.
         way_fits = row.place != "mpi" or settings.get("all-reduce") == options.get("all-reduce")
         shards_fit = "shards" not in options or str(settings.get("shards")) == options["shards"]
         if is_like and way_fits and shards_fit and not row.spares_a_core:
@@ -272,7 +272,7 @@ def _listed_mode(settings: dict[str, Any]) -> str:
 
 
 def _planned(records: RecordSet, name: str) -> dict[str, Any]:
-    """The cell's entry in the plan. Early plans lack `workers` and the other fields that follow from the options."""
+    """The configuration's entry in the plan, with the fields that older plans lack derived from its options."""
     stored: dict[str, Any] = records.plan["cells"][name]
     options = tuple(stored.get("options", {}).items())
     bare = Configuration(name, group="", title="", replicates=0, timed=False, seconds=0.0, options=options)
@@ -286,7 +286,7 @@ def _cell(records: RecordSet, name: str, estimates: dict[str, Measured], target:
     record = next(iter(runs.values()), {})
     if planned["record_kind"] == COMMAND:
         return Cell(name, "", planned["workers"], 1, options, runs, estimates, target, is_command=True)
-    # The record also knows what an alias or a default stood for.
+    # The record has the values to which aliases and defaults were resolved.
     actual = options | planned | record.get("configuration", {})
     actual["auto_workers"] = options.get("workers") == "auto"
     implied = _NAMED_BY_MODE | SIZE_OPTIONS if planned["scaling"] == "weak" else _NAMED_BY_MODE
@@ -298,7 +298,7 @@ def _cell(records: RecordSet, name: str, estimates: dict[str, Measured], target:
 
 
 def _with_names_of_modes(cells: list[Cell], plain_labels: list[str]) -> list[Cell]:
-    """A label that only describes the mode gives way to the mode's name, unless two rows would then share a title."""
+    """Replaces each label that only describes a mode by the mode's name, unless two rows would share a title."""
 
     def words(text: str) -> set[str]:
         return set(re.findall(r"\w+", text.lower()))
@@ -314,7 +314,7 @@ def _with_names_of_modes(cells: list[Cell], plain_labels: list[str]) -> list[Cel
 
 
 def _with_page_labels(cells: list[Cell], prefix: str) -> list[Cell]:
-    """An all-reduce that chooses its own algorithm keeps its mode's name, unless another row has that name too."""
+    """Labels the configurations. `--all-reduce auto` does not count as a setting that calls for another label."""
     plain = []
     for cell in cells:
         settings = {key: value for key, value in cell.settings.items() if (key, value) != ("all-reduce", "auto")}
@@ -333,7 +333,7 @@ def _told_apart(cells: list[Cell], prefix: str) -> list[Cell]:
         if has_commands or titles[cell.title] > 1 or repr(cell.settings) != usual:
             cell = replace(cell, label=cell.name.removeprefix(prefix))
         named.append(cell)
-    # Without their numbers, the cells of one sweep make one curve.
+    # Dropping the worker count gives a sweep's configurations one label, and so one curve.
     short = [
         replace(cell, label=cell.label.removesuffix(f"-{cell.workers}"))
         if cell.workers > 1 or "workers" in cell.settings
@@ -351,10 +351,10 @@ def is_standard(declaration: Declaration) -> bool:
 
 
 def groups_of(records: RecordSet, study: str) -> list[Group]:
-    """In the order of the study's file. None for a study without the standard comparisons."""
+    """The study's groups in the order of its file, or [] if it lacks the standard comparisons."""
     declared = [entry for entry in declarations(records.plan) if entry.study == study and is_standard(entry)]
     planned = {name: cell for name, cell in records.plan["cells"].items() if cell.get("study", study) == study}
-    # A study's own declarations only replace rows, so the optional ones say what is shown.
+    # The generated comparisons are the optional ones, and decide the rows. A study's own only replace estimates.
     shown = dict.fromkeys(name for entry in declared if entry.optional for name, _ in entry.rows(planned))
     if not shown:
         return []

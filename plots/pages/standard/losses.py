@@ -1,4 +1,4 @@
-"""The standard page's tables of losses, which say why a speedup is below the ideal."""
+"""The standard page's tables of overheads, which say why a speedup is below the ideal."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def diagnosis(cell: Cell) -> dict[str, object]:
 
 
 def largest_loss_words(cell: Cell) -> str:
-    """The name of the largest loss. Idle time also says whether the learner or its actors waited."""
+    """The name of the largest overhead. Idle time also says whether the learner or its actors waited."""
     fields = diagnosis(cell)
     waits = {LEARNER: "the learner waited for its actors", ACTORS: "the actors waited for the learner"}
     if fields["largest_loss"] not in (LOSS_NAMES["serial"], LOSS_NAMES["uneven"]) or not fields["waiting_side"]:
@@ -62,7 +62,7 @@ def _who_waits(cell: Cell) -> str:
 
 
 def with_sizes(losses: Losses, runs: Sequence[Record], is_clear: bool) -> str:
-    """The largest loss and its size, and the second one too unless the pairs agree on the first."""
+    """The largest overhead and its size, and the second one too unless the paired runs agree on the first."""
     first, second, *_ = sorted(losses.sizes, key=losses.sizes.__getitem__, reverse=True)
     text = f"{CAUSE_NAMES[largest_cause(losses, runs)]} ({losses.sizes[first]:z.2f})"
     return text if is_clear else f"{text} and {LOSS_NAMES[second]} ({losses.sizes[second]:z.2f})"
@@ -90,7 +90,7 @@ def with_text_columns(table: Table) -> Table:
 
 
 def loss_tables(group: Group) -> list[Table]:
-    """The largest losses, and then all sizes, which do not fit into the same table."""
+    """A table of each row's largest overhead, and a table of the sizes of all overheads."""
     cells = group.with_losses
     if not cells:
         return []

@@ -20,7 +20,7 @@ from prl.records import REPEATED_COUNTS, is_unseeded
 
 _MOST_NAMES = 8
 _SIZES = ("environments", "steps_per_round", "minibatch", "steps")
-# A row's remark brings its warning to the top of the page, where the terminal prints it too.
+# The warning that is shown at the top of the page, and in the terminal, if any row has this remark.
 _WARNINGS = {
     "out of turn": "Some runs **did not take turns** with their baseline's, so a change in the machine's speed would "
     "look like a speedup. Such a row is never named as the fastest.",
@@ -56,12 +56,12 @@ _WARNINGS = {
     "lower the target by half of the last digit.",
     "traceback": "Some commands **printed a traceback**, so a worker may have died. The table of remarks quotes it.",
 }
-# A stopwatch times each training as a whole, so these remarks do not bear on it.
+# These remarks concern steady-state speed, so groups that time whole trainings omit them.
 _OF_STEADY_SPEED = ("other length", "too few resets", "uneven steps", "partly reported", "changing speed")
 
 
 def listed(parts: Sequence[str], conjunction: str = "and") -> str:
-    """A long list ends with the number of those that it leaves out."""
+    """Joins the parts as in 'a, b and c'. A long list is cut short, and ends as in 'and 3 more'."""
     if len(parts) > _MOST_NAMES:
         parts = [*parts[: _MOST_NAMES - 1], f"{len(parts) - _MOST_NAMES + 1} more"]
     return f" {conjunction} ".join(filter(None, [", ".join(parts[:-1]), *parts[-1:]]))
@@ -72,7 +72,7 @@ def titles(cells: Iterable[Cell]) -> str:
 
 
 def _worker_environments(cell: Cell) -> float:
-    """A tabular worker has one."""
+    """The number of environments per worker, which is 1 for a tabular algorithm."""
     return float(cell.configuration.get("environments", cell.workers) / cell.workers)
 
 
@@ -84,7 +84,7 @@ def _learns_the_same(cell: Cell, baseline: Cell) -> bool:
 
 
 def _remarks(group: Group, cell: Cell) -> list[str]:
-    """What sets a configuration with runs apart."""
+    """The caveats and other remarks that apply to a measured configuration."""
     baseline = group.known.get(cell.baseline, cell)
     is_compared = "speedup" in cell.estimates
     is_uneven = _worker_environments(cell) != _worker_environments(baseline)
@@ -97,7 +97,7 @@ def _remarks(group: Group, cell: Cell) -> list[str]:
     sizes = ("environments", "steps_per_round")
     is_resized = any(cell.configuration.get(size) != baseline.configuration.get(size) for size in sizes)
     if cell.configuration.get("schedule") == "free-running":
-        # Each asynchronous worker needs the baseline's sizes, for its rollouts to be the baseline's batches.
+        # An asynchronous learner's batch is one worker's rollout, so the sizes per worker may match instead.
         sizes_of_worker = [cell.configuration.get(size, 0) / cell.workers for size in sizes]
         is_resized = is_resized and sizes_of_worker != [baseline.configuration.get(size) for size in sizes]
     is_called_strong = is_compared and group.scaling == "strong" and cell.workers > baseline.workers
@@ -182,7 +182,7 @@ def _remark_rows(group: Group, lists_missing: bool, title: Callable[[Cell], str]
         name = literal(title(baseline) if baseline in group.cells else baseline.name) if cell.baseline else NOTHING
         is_usual = not cell.baseline or (len(group.baselines) == 1 and baseline in group.cells)
         if not cell.runs:
-            # The reasons are literal already.
+            # The reasons have already been escaped with literal().
             reason = group.records.missing.get(cell.name, "no record").rstrip(".")
             rows.append(Row((literal(title(cell)), name, f"not run: {reason}"), measured=lists_missing))
         elif (remarks := [*_changes(cell, baseline), *_remarks(group, cell)]) or not is_usual:

@@ -143,8 +143,8 @@ def _method(groups: Sequence[Group], beside_stopwatch: bool) -> Iterator[str]:
 
 
 def standard_blocks(study: Study, records: RecordSet, special: Sequence[Block] = ()) -> list[Block]:
-    """The `special` blocks follow the groups' results."""
-    # The report's first page has the grid, which it ranks by the time to a target.
+    """The blocks of the standard page, with the `special` ones after the groups' results."""
+    # The grid of parallel modes and tasks has its own section of the report, so it is omitted here.
     groups = [group for group in groups_of(records, study.name) if not is_in_grid(group.cells[0].name)]
     measured = [group for group in groups if group.measured]
     is_built_in = not _stored(records, study.name)

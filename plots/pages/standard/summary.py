@@ -64,11 +64,11 @@ class _Part:
     subject: str
     columns: Sequence[Column]
     cells: list[tuple[Group, Cell]]
-    full_tables: tuple[str, ...]  # those whose marks it carries
+    full_tables: tuple[str, ...]  # the full tables whose caveat letters this summary repeats
 
 
 def _absent_modes(group: Group) -> list[Cell]:
-    """Stand-ins for those of the five modes that a study of `prl reproduce --env` has no row for."""
+    """Empty rows for those of FIVE_MODES that a study of `prl reproduce --env` lacks."""
     labels = {cell.label for cell in group.cells}
     if "serial" not in labels or not is_of_a_problem(group.records.plan["studies"][group.study]["source"]):
         return []
@@ -109,7 +109,7 @@ def _communication(groups: Sequence[Group]) -> _Part:
 
 
 def _chosen(part: _Part, answer: str, most_rows: int) -> list[tuple[Group, Cell]]:
-    """The rows that fit. Those in the answer come first, and then each mode's largest that has enough cores."""
+    """Selects the rows: first those named in `answer`, then each mode's largest worker count that fits the cores."""
     groups = list(dict.fromkeys(group.name for group, _ in part.cells))
     by_size = sorted(part.cells, key=lambda row: (bool(row[1].runs), not row[1].oversubscribed, row[1].workers))
     largest = {(group.name, cell.label): cell for group, cell in by_size}
@@ -177,7 +177,7 @@ def summary_blocks(groups: Sequence[Group], answer: str, most_rows: int) -> list
 
 
 def why_not_run(groups: Sequence[Group]) -> Iterator[str]:
-    """A sentence for each group and reason."""
+    """Sentences that name the configurations without runs, one for each group and reason."""
     by_reason = defaultdict(list)
     for group in groups:
         for cell in group.cells:

@@ -1,4 +1,4 @@
-"""The part of the standard page for one seed's whole trainings, which took turns: a sentence and a table."""
+"""The standard page's sentence and table for whole trainings of one seed, which take turns on the machine."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ _COLUMNS: tuple[Column, ...] = (
 
 
 def _baseline(group: Group) -> Cell:
-    """The planned baseline, also if it has no runs. A group of one row is its own."""
+    """The planned baseline, even if it has no runs. A group's only configuration is its own baseline."""
     names = [name for entry in group.declared for name in entry.baseline if name in group.known]
     return group.known[names[0]] if names else group.measured[0]
 
@@ -151,7 +151,7 @@ def command(group: Group) -> TableCommand:
 
 
 def sentence(group: Group) -> str:
-    """One seed cannot rank modes that are close, so the sentence gives only the range of the speedups."""
+    """A sentence with the baseline's time and the range of the speedups. One seed cannot rank modes that are close."""
     baseline = _baseline(group)
     run = f"The {literal(baseline.label)} run"
     if not baseline.runs:
