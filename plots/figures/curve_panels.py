@@ -6,7 +6,7 @@ import math
 from collections.abc import Mapping
 
 from plots.figures.curves import Line, Panel, lines_figure
-from plots.figures.drawing import BLUE
+from plots.figures.drawing import SLATE
 from plots.render.blocks import Figure
 from plots.verdicts.rules import Rules
 
@@ -26,7 +26,7 @@ def curve_panels(
     settings = {"xlabel": f"{unit} (logarithmic)", "xscale": "log", "ylabel": "evaluation return"}
     panels = []
     for cell, curve in curves.items():
-        line = Line("", BLUE, curve.steps, curve.value, band=(curve.low, curve.high))
+        line = Line("", SLATE, curve.steps, curve.value, band=(curve.low, curve.high))
         panels.append(Panel([*others, line], target, title=labels[cell], **settings))
     title = f"{subject}: interquartile means over seeds, with 95 % bands"
     rows = math.ceil(len(panels) / _PANELS_ACROSS)

@@ -27,6 +27,23 @@ BLACK, ORANGE, SKY, GREEN, BLUE, VERMILION, PURPLE, GREY = (
 )
 # The colours of a user's style replace these, in this order.
 PALETTE = (BLUE, ORANGE, GREEN, VERMILION, PURPLE, SKY)
+# The colour of each mode in every figure. A name with two of these words, such as "all-reduce MPI", gets the earlier.
+MODE_COLOURS = {
+    "Stable-Baselines3": "#8c510a",
+    "PyTorch": "#882255",
+    "GPU": "#5e2ca5",
+    "auto": PURPLE,
+    "asynchronous": "#999933",
+    "pipelined": SKY,
+    "all-reduce": VERMILION,
+    "MPI": GREEN,
+    "processes": ORANGE,
+    "threads": BLUE,
+    "serial": BLACK,
+}
+# These colours are for what is not a mode, such as phases, settings and machines.
+OTHER_COLOURS = ("#5b6b86", "#d4b483", "#4fcfc4", "#ff8f8f", "#b39ddb", "#a6d854", "#004d40")
+SLATE, SAND, TURQUOISE, SALMON, LAVENDER, LIME, PINE = OTHER_COLOURS
 
 _STYLE: dict[str, Any] = {
     "font.family": "DejaVu Sans",
@@ -78,6 +95,12 @@ def style(name: str) -> Iterator[None]:
         yield
 
 
+def mode_colour(name: str) -> str:
+    """Returns the colour of a mode with a name such as "pipelined threads", or '' if the name has no mode."""
+    words = name.lower().replace(",", " ").split()
+    return next((colour for mode, colour in MODE_COLOURS.items() if mode.lower() in words), "")
+
+
 def has_user_size() -> bool:
     return "figure.figsize" in (_user_style.get() or {})
 
@@ -107,6 +130,14 @@ def _saved(drawing: Drawing, form: str, metadata: dict[str, None], margin: float
     return buffer.getvalue()
 
 
+def _apply_user_colours(drawing: Drawing, colours: list[Any]) -> None:
+    """A style's colours replace those of the modes, PALETTE first. They also replace OTHER_COLOURS."""
+    further = [colour for colour in MODE_COLOURS.values() if colour not in (*PALETTE, BLACK)]
+    replacements = dict(zip([*PALETTE, *further], colours, strict=False))
+    replacements.update(zip(OTHER_COLOURS, colours, strict=False))
+    recolour(drawing, list(replacements), list(replacements.values()))
+
+
 def svg_bytes(drawing: Drawing, *, fit: bool = False) -> bytes:
     """Finishes and closes the drawing. Call it inside style(). With `fit`, it keeps to a style's width."""
     margin = 0.12
@@ -116,7 +147,7 @@ def svg_bytes(drawing: Drawing, *, fit: bool = False) -> bytes:
             fit_to_width(drawing)
             margin = 0.01
         if "axes.prop_cycle" in settings:
-            recolour(drawing, PALETTE, settings["axes.prop_cycle"].by_key().get("color", []))
+            _apply_user_colours(drawing, settings["axes.prop_cycle"].by_key().get("color", []))
     _allow_powers_on_ticks(drawing)
     svg = compact_svg(_saved(drawing, "svg", {"Date": None}, margin))
     if _with_pdf.get():

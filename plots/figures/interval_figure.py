@@ -13,7 +13,7 @@ from matplotlib.axes import Axes
 
 from plots.estimates.measured import FAILED_CHECK, faults_of
 from plots.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas
-from plots.figures.drawing import BLACK, BLUE, GREY
+from plots.figures.drawing import BLACK, GREY, SLATE
 from plots.render.blocks import Figure, Table
 from plots.render.cells import unreached_cell
 from plots.render.formats import Bounds, with_interval
@@ -32,7 +32,7 @@ _WIDE_COLUMNS = 3
 class Dot:
     label: str
     estimate: Estimate
-    colour: str = BLUE
+    colour: str = SLATE
     meaning: str = ""  # of the colour, for the legend
 
 

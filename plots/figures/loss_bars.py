@@ -57,9 +57,6 @@ def _draw_panel(axes: Axes, labels: Sequence[str], bars: Mapping[str, ByComparis
     for words, comparison in zip(_PARTS, LOSS_COMPARISONS, strict=True):
         parts[words] = [max(0.0, bars[label][comparison].value) if label in bars else 0.0 for label in labels]
     draw_bars(axes, labels, parts)
-    # The losses are paler, so that the speedups can be compared at a glance.
-    for bar in axes.patches[len(labels) :]:
-        bar.set_alpha(0.55)
     axes.tick_params(axis="y", length=0, pad=_POINTS_FOR_A_NUMBER)
     axes.axvline(1, color=BLACK, linewidth=0.8, linestyle=":", label="no gain")
     axes.xaxis.set_major_locator(MaxNLocator(5, integer=True))

@@ -8,7 +8,7 @@ import numpy as np
 from matplotlib.axes import Axes
 
 from plots.figures.canvas import open_canvas
-from plots.figures.drawing import BLACK, PALETTE
+from plots.figures.drawing import OTHER_COLOURS
 from plots.render.blocks import Figure
 
 # The labels of the bars, and by the name of each part its width in every bar.
@@ -35,7 +35,7 @@ def label_rows(axes: Axes, labels: Sequence[str]) -> None:
 def draw_bars(axes: Axes, labels: Sequence[str], parts: Mapping[str, Sequence[float]]) -> None:
     """A part without widths is left out, and the others keep their colours."""
     ends = np.zeros(len(labels))
-    for (part, widths), colour in zip(parts.items(), (*PALETTE, BLACK), strict=False):
+    for (part, widths), colour in zip(parts.items(), OTHER_COLOURS, strict=False):
         if widths:
             axes.barh(range(len(labels)), widths, 0.6, left=ends, color=colour, label=part)
             ends = ends + widths

@@ -15,7 +15,7 @@ from experiments.planning.quick import GRID_STUDY, is_in_grid
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
 from plots.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas
-from plots.figures.drawing import BLACK, BLUE, GREY, PALETTE, legend_label
+from plots.figures.drawing import BLACK, GREY, LAVENDER, LIME, PINE, SALMON, SAND, TURQUOISE, legend_label
 from plots.figures.stacked_bars import label_rows
 from plots.pages.standard.table_data import data_table, estimate_fields
 from plots.records import RecordSet
@@ -181,8 +181,8 @@ def _draw_grids(name: str, grids: dict[str, Grid], wide: bool) -> Figure:
     modes = [mode for mode in _MODES if any(mode in grid.speedups for grid in grids.values())]
     tasks = sorted({task for grid in grids.values() for task in grid.serial_speeds})
     speedups = [speedup for grid in grids.values() for row in grid.speedups.values() for speedup in row.values()]
-    # Orange and green are losses in the figure that follows, so the second machine is black.
-    looks = zip(cycle((BLUE, BLACK, *PALETTE[1:])), cycle("os^DvPX"))
+    # Slate is left out, because it resembles the grey of a failed check.
+    looks = zip(cycle((PINE, SALMON, TURQUOISE, LAVENDER, SAND, LIME)), cycle("os^DvPX"))
     rows, columns = (1, len(tasks)) if wide else (len(tasks), 1)
     inches = (WIDE_INCHES if wide else PHONE_INCHES, 1.5 + rows * (0.7 + 0.07 * (len(grids) + 1.5) * len(modes)))
     with open_canvas(name, inches, _title(speedups), nrows=rows, ncols=columns, sharey="row") as canvas:

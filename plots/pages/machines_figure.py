@@ -13,7 +13,7 @@ from matplotlib.axes import Axes
 from matplotlib.lines import Line2D
 
 from plots.figures.canvas import open_canvas
-from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label
+from plots.figures.drawing import BLACK, GREY, OTHER_COLOURS, legend_label
 from plots.pages.machine_curves import Workload
 from plots.pages.standard.figures import DASHES, MARKERS, draw_curve, interval_words, workers_axis
 from plots.render.blocks import Figure
@@ -48,7 +48,7 @@ def _legend_lines(looks: Looks) -> list[Line2D]:
 
 def machines_figure(workloads: Sequence[Workload]) -> Figure:
     names = dict.fromkeys(name for workload in workloads for name in workload.machine_names)
-    colours = PALETTE if len(names) <= len(PALETTE) else plt.get_cmap("turbo", len(names))(range(len(names)))
+    colours = OTHER_COLOURS if len(names) <= len(OTHER_COLOURS) else plt.get_cmap("turbo", len(names))(range(len(names)))
     machines: Looks = {name: {"color": colour} for name, colour in zip(names, colours, strict=False)}
     modes: Looks = {}
     mode_names = dict.fromkeys(curve.label or curve.mode for workload in workloads for _, curve in workload.curves)

@@ -8,7 +8,7 @@ from experiments.planning.quick import CURVE_GROUP, GRID_STUDY, is_in_curve
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
 from plots.figures.canvas import open_canvas
-from plots.figures.drawing import BLACK, PALETTE
+from plots.figures.drawing import BLACK, mode_colour
 from plots.pages.grid import with_curve_csv_labels
 from plots.records import RecordSet
 from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
@@ -89,7 +89,8 @@ def _figure(curves: dict[str, _Curve], counts: list[int], title: str) -> Figure:
     with open_canvas("scaling-curve", (6.5, 4.6), title) as canvas:
         (axes,) = canvas.panels
         axes.plot([1, *counts], [1, *counts], ":", color=BLACK, label="ideal")
-        for (label, curve), colour, marker in zip(curves.items(), cycle(PALETTE), cycle("os^D"), strict=False):
+        for (label, curve), marker in zip(curves.items(), cycle("os^D"), strict=False):
+            colour = mode_colour(label)
             values = [speedup.value for speedup in curve.values()]
             if label == _AUTO:
                 axes.plot(list(curve), values, "*", markersize=12, color=colour, label=label)

@@ -15,9 +15,10 @@ from model_study import (
     study_and_records,
 )
 
-from plots.figures.drawing import figure_options
+from plots.figures.drawing import MODE_COLOURS, OTHER_COLOURS, figure_options, mode_colour
 from plots.pages.standard import figures
 from plots.pages.standard.groups import groups_of
+from prl.modes import flags_and_benchmarks
 
 
 @pytest.mark.parametrize("draw", [figures.learning_figure, figures.communication_figure])
@@ -108,7 +109,30 @@ mpi = {{ collect = "mpi", agreement = "all-reduce", workers = 2 }}
     assert learning["serial"] not in (scaling["all-reduce"], scaling["threads"])
 
 
-def test_the_learning_curves_of_one_mode_with_other_workers_differ_in_colour():
+def test_the_learning_curves_of_one_mode_with_other_workers_share_a_colour_and_differ_in_their_markers():
     source = PAIR + 'more = { collect = "threads", workers = 4 }\n'
     lines = drawn_learning_curves(study_and_records(source, seeds=1)[1])[0].lines
-    assert len({line.get_color() for line in lines}) == len(lines) > 3
+    assert [line.get_color() for line in lines].count(MODE_COLOURS["threads"]) == 2
+    assert len({(line.get_color(), line.get_marker()) for line in lines}) == len(lines) > 3
+
+
+@pytest.mark.parametrize(
+    ("options", "mode"),
+    [
+        ('collect = "processes"', "processes"),
+        ('collect = "mpi"', "MPI"),
+        ('collect = "mpi", agreement = "all-reduce"', "all-reduce"),
+        ('collect = "threads", schedule = "pipelined"', "pipelined"),
+        ('collect = "threads", schedule = "free-running"', "asynchronous"),
+    ],
+)
+def test_a_mode_has_its_colour_whatever_a_study_calls_it(options, mode):
+    source = f"[groups.g.cells]\nserial = {{}}\nmine = {{ {options}, workers = 2 }}"
+    lines = drawn_learning_curves(study_and_records(source, seeds=1)[1])[0].lines
+    assert [line.get_color() for line in lines] == [MODE_COLOURS["serial"], MODE_COLOURS[mode]]
+
+
+def test_every_mode_has_a_colour_and_no_colour_has_two_meanings():
+    assert all(map(mode_colour, flags_and_benchmarks()))
+    colours = [*MODE_COLOURS.values(), *OTHER_COLOURS]
+    assert len(set(colours)) == len(colours)

@@ -17,7 +17,7 @@ from matplotlib.axes import Axes
 from experiments.criteria.quantities import TRAFFIC_KINDS
 from plots.estimates.measured import FAILED_CHECK, Measured
 from plots.figures.canvas import WIDE_INCHES, open_canvas
-from plots.figures.drawing import BLACK, GREY, PALETTE, SKY, legend_label
+from plots.figures.drawing import BLACK, GREY, MODE_COLOURS, OTHER_COLOURS, legend_label, mode_colour
 from plots.figures.interval_figure import mark_cut_interval
 from plots.figures.loss_bars import loss_figure
 from plots.figures.stacked_bars import bars_figure, draw_bars, label_rows
@@ -29,7 +29,6 @@ from plots.render.blocks import Figure
 from plots.render.text import literal, plain
 from prl.records import is_unseeded
 
-_COLOURS = (*PALETTE, BLACK)
 # The two lengths have no common factor, so that pairs repeat late.
 MARKERS = "osD^vPX<>pd*h"
 DASHES = ("solid", "dashed", "dotted")
@@ -44,6 +43,7 @@ _CAVEATS |= {
     "c": "unknown unit",
     "p": "partly reported",
 }
+_STABLE_BASELINES = re.compile(r"\bsb3|stable.baselines", re.IGNORECASE)
 _CURVE_POINTS = 100
 # What a learning curve shows is the first of these that its runs have.
 _CURVE_KEYS = {"evaluation_return": "evaluation return", "training_return": "training return", "error": "error of Q"}
@@ -102,23 +102,55 @@ def workers_axis(axes: Axes, curves: Sequence[Curve]) -> list[int]:
     return counts
 
 
-def _mode_colours(group: Group) -> dict[str, str]:
-    """Maps each mode's label to its colour in all line figures of the study. The serial run is black.
+def _colour_of_mode(group: Group, cell: Cell) -> str:
+    """Returns '' for a configuration whose mode has no colour, such as gossip or a user's own trainer."""
+    if cell.is_command:
+        is_sb3 = _STABLE_BASELINES.search(cell.settings.get("command", ""))
+        return MODE_COLOURS["Stable-Baselines3"] if is_sb3 else ""
+    options = group.records.plan["cells"][cell.name].get("options", {})
+    settings = options | cell.configuration
+    if options.get("workers") == "auto":
+        return MODE_COLOURS["auto"]
+    if settings.get("device", "cpu").startswith("cuda"):
+        return MODE_COLOURS["GPU"]
+    if settings.get("agreement", "none") not in ("none", "all-reduce"):
+        return ""
+    if settings.get("schedule") == "free-running":
+        return MODE_COLOURS["asynchronous"]
+    words = [settings.get("collect", "serial"), settings.get("agreement", ""), settings.get("schedule", "")]
+    if settings.get("learner_threads", 1) > 1:
+        words.append("threads")
+    return mode_colour(" ".join(words))
 
-    The modes with learning curves come first, because those curves have no markers that could tell them apart.
-    """
-    cells = sorted(group.known.values(), key=lambda cell: "last_return" not in cell.estimates)
-    labels = dict.fromkeys(cell.label for cell in cells if cell.label != "serial")
-    return {"serial": BLACK} | dict(zip(labels, cycle(PALETTE), strict=False))
+
+def cell_colours(group: Group) -> dict[str, str]:
+    """Maps the name of each configuration to its mode's colour, or else to a colour that its label has in the study."""
+    of_mode = {cell.name: _colour_of_mode(group, cell) for cell in group.cells}
+    if len(set(of_mode.values())) == 1 and len({cell.label for cell in group.cells}) > len(DASHES):
+        # The group compares more settings of a single mode than dashes can tell apart.
+        of_mode = {}
+    labels = dict.fromkeys(cell.label for cell in group.known.values())
+    of_label = dict(zip(labels, cycle(OTHER_COLOURS), strict=False))
+    return {cell.name: of_mode.get(cell.name) or of_label[cell.label] for cell in group.cells}
+
+
+def line_looks(colours: Mapping[str, str]) -> dict[str, dict[str, Any]]:
+    """Gives lines dashes in turn, since exact modes lie on each other. A line that repeats a colour gets markers."""
+    looks: dict[str, dict[str, Any]] = {}
+    for (title, colour), dashes in zip(colours.items(), cycle(DASHES)):
+        repeats = sum(look["color"] == colour for look in looks.values())
+        marker = MARKERS[(repeats - 1) % len(MARKERS)] if repeats else ""
+        looks[title] = {"color": colour, "linestyle": dashes, "marker": marker, "markevery": 0.15}
+    return looks
 
 
 def _draw_scaling(speedup: Axes, efficiency: Axes, group: Group, curves: Sequence[Curve], quantity: str) -> None:
-    colours = _mode_colours(group)
+    colours = cell_colours(group)
     for index, curve in enumerate(curves):
         cells = [group.known[point.speedup.subject] for point in curve.points]
         # Hollow marks tell which points are oversubscribed.
         label = legend_label(_with_caveats(curve.label, group, "speedup", cells).replace(f", {_CAVEATS['o']}", ""))
-        look: dict[str, Any] = {"color": colours[cells[0].label], "marker": MARKERS[index % len(MARKERS)]}
+        look: dict[str, Any] = {"color": colours[cells[0].name], "marker": MARKERS[index % len(MARKERS)]}
         look |= {"label": label, "linestyle": "dashed" if curve.points[0].hosts > 1 else "solid"}
         draw_curve(speedup, curve, {point.workers: point.speedup for point in curve.points}, **look)
         efficiencies = {point.workers: point.efficiency for point in curve.points if point.efficiency}
@@ -149,9 +181,11 @@ def _draw_speeds(axes: Axes, group: Group, comparison: str, quantity: str) -> No
     quantity += f", with {interval_words(cell.estimates[comparison] for cell in cells)}"
     label_rows(axes, _labels(group, "speedup", cells))
     values = _values(cells, comparison)
-    colours = ["white" if cell.oversubscribed else SKY for cell in cells]
-    axes.barh(range(len(cells)), values, 0.6, color=colours, edgecolor=SKY)
+    colours = cell_colours(group)
     for row, cell in enumerate(cells):
+        # A black bar would hide its interval.
+        fill = GREY if colours[cell.name] == BLACK else colours[cell.name]
+        axes.barh(row, values[row], 0.6, color="white" if cell.oversubscribed else fill, edgecolor=colours[cell.name])
         estimate = cell.estimates[comparison]
         axes.plot([estimate.low, estimate.high], [row, row], color=BLACK, **_INTERVAL)
     if comparison == "speedup":
@@ -236,34 +270,34 @@ def _points(record: Record, key: str) -> list[Record]:
     return [point for point in record.get("curve", ()) if point.get(key) is not None]
 
 
-def _draw_seeds(
-    axes: Axes, index: int, colour: str, title: str, seeds: list[list[Record]], axis: str, key: str
-) -> None:
+def _draw_seeds(axes: Axes, look: dict[str, Any], title: str, seeds: list[list[Record]], axis: str, key: str) -> None:
     """Seeds have their points at different places, so they are interpolated over the span that all of them cover."""
-    look: dict[str, Any] = {"color": colour, "label": legend_label(title)}
+    look = look | {"label": legend_label(title)}
     start = max(points[0][axis] for points in seeds)
     end = min(points[-1][axis] for points in seeds)
     if end - start <= min(points[-1][axis] - points[0][axis] for points in seeds) / 2:
         # The seeds hardly overlap, so a median would leave out most of each.
         look["label"] = legend_label(f"{title}, single seeds")
+        look |= {"marker": look["marker"] or ".", "markevery": None}
         for points in seeds:
-            axes.plot([point[axis] for point in points], [point[key] for point in points], ".-", linewidth=1, **look)
+            axes.plot([point[axis] for point in points], [point[key] for point in points], linewidth=1, **look)
             look["label"] = "_seed"
         return
     grid = np.linspace(start, end, min(_CURVE_POINTS, max(map(len, seeds))))
     values = [np.interp(grid, [point[axis] for point in points], [point[key] for point in points]) for points in seeds]
-    axes.plot(grid, np.median(values, axis=0), linestyle=DASHES[index % len(DASHES)], **look)
+    axes.plot(grid, np.median(values, axis=0), **look)
     low, high = np.quantile(values, [0.25, 0.75], axis=0)
     axes.fill_between(grid, low, high, color=look["color"], alpha=0.12, linewidth=0)
 
 
 def _panel_colours(titles: Sequence[str], wanted: Mapping[str, str]) -> dict[str, str]:
-    """Each curve gets the colour that it asks for, unless an earlier curve of the panel has that already."""
-    spare = [colour for colour in _COLOURS if colour not in map(wanted.get, titles)]
+    """A mode keeps its colour. Any other curve gets a spare one if an earlier curve has the colour that it wants."""
+    spare = [colour for colour in OTHER_COLOURS if colour not in map(wanted.get, titles)]
     colours: dict[str, str] = {}
     for title in titles:
         is_free = title in wanted and wanted[title] not in colours.values()
-        colours[title] = wanted[title] if is_free else spare.pop(0)
+        is_mode = wanted.get(title) in MODE_COLOURS.values()
+        colours[title] = wanted[title] if is_free or is_mode else spare.pop(0)
     return colours
 
 
@@ -281,7 +315,7 @@ def learning_curves(
             alike.setdefault((key, seeds[0].get("configuration", {}).get("environment", "")), []).append(title)
     rows = []
     for (key, environment), titles in alike.items():
-        size = math.ceil(len(titles) / math.ceil(len(titles) / len(_COLOURS)))
+        size = math.ceil(len(titles) / math.ceil(len(titles) / len(OTHER_COLOURS)))
         rows += [(key, environment, titles[first : first + size]) for first in range(0, len(titles), size)]
     if not rows:
         return []
@@ -293,8 +327,8 @@ def learning_curves(
         for start, (key, environment, titles) in zip(range(0, len(canvas.panels), len(across)), rows, strict=True):
             row = canvas.panels[start : start + len(across)]
             for axes, (axis, label) in zip(row, across.items(), strict=True):
-                for index, (title, colour) in enumerate(_panel_colours(titles, colours or {}).items()):
-                    _draw_seeds(axes, index, colour, title, [_points(run, key) for run in runs[title]], axis, key)
+                for title, look in line_looks(_panel_colours(titles, colours or {})).items():
+                    _draw_seeds(axes, look, title, [_points(run, key) for run in runs[title]], axis, key)
                 if target is not None and key != "error":
                     axes.axhline(target, label="target", **_REFERENCE)
                 axes.set_xlabel(label)
@@ -314,8 +348,8 @@ def learning_figure(group: Group) -> list[Figure]:
     if len(set(map(len, seeds))) > 1:
         labels = [f"{label}, n = {len(records)}" for label, records in zip(labels, seeds, strict=True)]
     runs = dict(zip(labels, seeds, strict=True))
-    of_mode = _mode_colours(group)
-    colours = {label: of_mode[cell.label] for label, cell in zip(labels, cells, strict=True)}
+    of_cell = cell_colours(group)
+    colours = {label: of_cell[cell.name] for label, cell in zip(labels, cells, strict=True)}
     if group.commands:
         # A command names no environment, and would otherwise never share a panel with prl.
         runs = {label: [{"curve": run.get("curve", ())} for run in records] for label, records in runs.items()}

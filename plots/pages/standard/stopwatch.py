@@ -13,9 +13,9 @@ from matplotlib.ticker import LogLocator
 from experiments.criteria.quantities import evaluation_returns, evaluation_times
 from plots.estimates.measured import Measured
 from plots.figures.canvas import open_canvas, plain_ticks
-from plots.figures.drawing import BLACK, GREY, PALETTE, legend_label
+from plots.figures.drawing import GREY, legend_label
 from plots.pages.standard import whole_runs
-from plots.pages.standard.figures import DASHES
+from plots.pages.standard.figures import cell_colours, line_looks
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
 from plots.pages.standard.tables import Column, estimate_column, held_seeds, whole_with_interval
@@ -62,11 +62,10 @@ _TABLES: dict[str, tuple[str, list[Column]]] = {
         ],
     ),
     "convergence": (
-        "Convergence: steps to the target, and the mean return at the end",
+        "Convergence: steps to the target",
         [
             estimate_column("steps", "held_steps", whole_with_interval),
             estimate_column("seeds that got there", "held_share", held_seeds),
-            estimate_column("final return", "last_return", lambda final: whole(final.value)),
             ("bitwise as the baseline", _is_identical),
         ],
     ),
@@ -126,9 +125,12 @@ def _draw_median(axes: Axes, cell: Cell, look: dict[str, Any]) -> None:
 
 def returns_figure(groups: Sequence[Group]) -> Figure:
     """A configuration has the same look in every panel."""
-    titles = list(dict.fromkeys(cell.title for group in groups for cell in group.having(*_SECONDS)))
+    colours = {}
+    for group in groups:
+        of_cell = cell_colours(group)
+        colours |= {cell.title: of_cell[cell.name] for cell in group.having(*_SECONDS)}
+    looks = line_looks(colours)
     has_seeds = not all(group.times_whole_runs for group in groups)
-    colours = (BLACK, *PALETTE, GREY)
     columns = min(3, len(groups))
     rows = -(-len(groups) // columns)
     inches = (max(8.0, 4.2 * columns), 0.8 + 3.2 * rows)
@@ -136,10 +138,7 @@ def returns_figure(groups: Sequence[Group]) -> Figure:
         for axes, group in zip(canvas.panels, groups, strict=False):
             cells = group.having(*_SECONDS)
             for cell in cells:
-                index = titles.index(cell.title)
-                # The lines of one seed's exact modes lie almost on each other, so each has its own dashes.
-                dashes = DASHES[(index // len(colours) if has_seeds else index) % len(DASHES)]
-                _draw_median(axes, cell, {"color": colours[index % len(colours)], "linestyle": dashes})
+                _draw_median(axes, cell, looks[cell.title])
             axes.axhline(cells[0].target or 0, color=GREY, linewidth=1, linestyle="dotted", label="target")
             axes.set(title=textwrap.fill(legend_label(group.title), _TITLE_LETTERS), ylabel="evaluation return")
             axes.set_xlabel(f"seconds from the launch, on {group.records.usable_cores} cores")

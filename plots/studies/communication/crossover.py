@@ -8,7 +8,7 @@ import numpy as np
 
 from experiments.criteria.definitions import Experiment
 from plots.figures.curves import Line, Panel, lines_figure
-from plots.figures.drawing import BLACK, GREY, PALETTE
+from plots.figures.drawing import BLACK, OTHER_COLOURS
 from plots.records import RecordSet
 from plots.render.blocks import Figure, Row, Table
 from plots.render.formats import NOTHING, interval, number, size, whole
@@ -111,7 +111,7 @@ def bandwidth_figure(experiment: Experiment, records: RecordSet) -> Figure | Non
         row["label"]: costs.typical(row["codec"], floats) for row in parameters["codecs"]
     }
     lines = []
-    for (label, cost), colour in zip(codecs.items(), (BLACK, *PALETTE, GREY), strict=True):
+    for (label, cost), colour in zip(codecs.items(), (BLACK, *OTHER_COLOURS), strict=True):
         times = [1e3 * update_seconds(4 * floats, cost, workers, rate * GIGABIT) for rate in gigabits]
         lines.append(Line(label, colour, gigabits, times))
     across, up = "bandwidth of the link each way, Gb/s", "predicted time of an exchange, ms"

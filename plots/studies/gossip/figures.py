@@ -12,19 +12,19 @@ from experiments.planning.table import Values
 from plots.records import Record
 from plots.render.blocks import Figure
 from plots.figures.curves import Line, Panel, lines_figure
-from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION
+from plots.figures.drawing import LAVENDER, LIME, MODE_COLOURS, PINE, SALMON, SAND, SLATE, TURQUOISE
 from plots.verdicts.rules import Rules, evaluated
 from plots.studies.gossip.mixing import LABELS, disagreements, expected_squared_factor, second_eigenvalue
 from plots.studies.gossip.traffic import Traffic, includes_normaliser
 from prl.statistics import interquartile_mean
 
 _COLOURS = {
-    "ring": BLUE, "hypercube": SKY, "exponential": GREEN, "one-peer": VERMILION, "random-pairs": ORANGE, "random-peer": PURPLE,
+    "ring": SLATE, "hypercube": TURQUOISE, "exponential": LIME, "one-peer": SALMON, "random-pairs": SAND, "random-peer": LAVENDER,
 }  # fmt: skip
 _LOWEST = 1e-10
 _MEETINGS_SHOWN = 30
 # The rows that get a learning curve, by the end of their cells' names.
-_LINES = {"server": BLACK, "all-reduce": GREY, **_COLOURS, "free-pairs": SKY, "mixing": ORANGE, "pairs": SKY}
+_LINES = {"server": PINE, "all-reduce": MODE_COLOURS["all-reduce"], **_COLOURS, "free-pairs": TURQUOISE, "mixing": SAND, "pairs": TURQUOISE}
 
 
 def _expected_line(relative: NDArray[np.float64], graph: str, members: int) -> NDArray[np.float64] | None:

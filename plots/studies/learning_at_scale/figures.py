@@ -7,13 +7,13 @@ from itertools import product
 from typing import Any
 
 from plots.figures.curves import Line, Panel, line_through, lines_figure
-from plots.figures.drawing import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY
+from plots.figures.drawing import BLACK, LAVENDER, LIME, PINE, SALMON, SAND, SLATE, TURQUOISE
 from plots.render.blocks import Block
 from plots.studies.learning_at_scale.projection import REGIMES, projected_seconds
 from plots.studies.learning_at_scale.results import BASE, Results
 
 SECONDS = "learning_at_scale_seconds"
-_COLOURS = (BLUE, ORANGE, PURPLE, GREEN, SKY)
+_COLOURS = (SLATE, SAND, LAVENDER, LIME, TURQUOISE)
 _READING = "Medians over seeds, with 95 % intervals. An open interval runs to the edge; ▲ marks a median that misses."
 
 
@@ -46,9 +46,9 @@ def seconds_figure(results: Results) -> list[Block]:
         measured = results.curve("seconds", task, regime)
         # All three rest on the same seeds, so one set of intervals stands for them all.
         lines = [
-            replace(line_through("serial run with the same batch, projected", ORANGE, serial, "s-"), band=None),
-            line_through("workers with a core each, projected", BLUE, parallel, ".--", bars=True),
-            replace(line_through("workers, measured in whole runs", BLACK, measured, "x"), band=None),
+            replace(line_through("serial run with the same batch, projected", BLACK, serial, "s-"), band=None),
+            line_through("workers with a core each, projected", TURQUOISE, parallel, ".--", bars=True),
+            replace(line_through("workers, measured in whole runs", PINE, measured, "x"), band=None),
         ]
         steps = "native cost" if regime == "native" else "emulated, blocking steps"
         title = f"{results.labels[task]}:\n{steps}"
@@ -79,8 +79,8 @@ def rounds_figure(results: Results) -> list[Block]:
 def equal_batch_figure(results: Results) -> list[Block]:
     panels = []
     for task in results.tasks_with("together"):
-        together = line_through("not staggered", BLACK, results.curve("steps", task, "together"), "--")
-        staggered = line_through("staggered", BLUE, results.curve("steps", task, "staggered"))
+        together = line_through("not staggered", SALMON, results.curve("steps", task, "together"), "--")
+        staggered = line_through("staggered", SLATE, results.curve("steps", task, "staggered"))
         title = results.labels[task]
         panels.append(_panel([together, staggered], "environments", [1, 16, 64, 1024], "steps", title=title))
     description = "Steps to the target by the environments that share a batch of fixed size"

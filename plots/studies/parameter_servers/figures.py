@@ -10,7 +10,7 @@ from numpy.typing import NDArray
 from plots.records import Record
 from plots.render.blocks import Figure
 from plots.figures.curves import Line, Panel, lines_figure
-from plots.figures.drawing import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, VERMILION
+from plots.figures.drawing import BLACK, LAVENDER, LIME, SALMON, SAND, SLATE, TURQUOISE
 from plots.studies.parameter_servers.quantities import changes_of
 from plots.studies.tabular.runs import Tabular, steps_taken
 
@@ -22,25 +22,25 @@ _LOOKS_SHOWN = 120
 _AXES = {"xscale": "log", "yscale": "log", "ylabel": "error, % of the largest |Q*|"}
 _FORMS = {
     "servers-serial": ("single learner", BLACK),
-    "servers-average-2": ("synchronous: averaged", BLUE),
-    "servers-merge-2": ("asynchronous: merged, rate 1/2", VERMILION),
-    "servers-whole-2": ("asynchronous: merged, rate 1", ORANGE),
-    "servers-gradients-2": ("gradients sent, no barrier", PURPLE),
-    "servers-shared-2": ("shared table", GREEN),
+    "servers-average-2": ("synchronous: averaged", SLATE),
+    "servers-merge-2": ("asynchronous: merged, rate 1/2", SALMON),
+    "servers-whole-2": ("asynchronous: merged, rate 1", SAND),
+    "servers-gradients-2": ("gradients sent, no barrier", LAVENDER),
+    "servers-shared-2": ("shared table", LIME),
 }
 # Document D2's three, by the section that has them.
 _SYNCHRONOUS_FORMS = {
-    "forms-experience": ("experience (3.1)", GREEN),
-    "forms-average": ("parameters (4.1)", BLUE),
-    "forms-gradients": ("gradients (5.1)", PURPLE),
+    "forms-experience": ("experience (3.1)", LIME),
+    "forms-average": ("parameters (4.1)", SLATE),
+    "forms-gradients": ("gradients (5.1)", LAVENDER),
 }
 STEP_SIZES = {
-    "w06": ("1/n^0.6", BLUE),
-    "w08": ("1/n^0.8", SKY),
-    "w10": ("1/n", GREEN),
-    "lingering": ("1/n^0.4", PURPLE),
-    "constant": ("0.1", ORANGE),
-    "vanishing": ("1/n^2", VERMILION),
+    "w06": ("1/n^0.6", SLATE),
+    "w08": ("1/n^0.8", TURQUOISE),
+    "w10": ("1/n", LIME),
+    "lingering": ("1/n^0.4", LAVENDER),
+    "constant": ("0.1", SAND),
+    "vanishing": ("1/n^2", SALMON),
 }
 
 

@@ -8,22 +8,22 @@ from plots.studies.ppo.learning import Learning
 from plots.records import RecordSet
 from plots.render.blocks import Figure
 from plots.figures.curves import Line, Panel, lines_figure
-from plots.figures.drawing import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, VERMILION
+from plots.figures.drawing import BLACK, LAVENDER, LIME, MODE_COLOURS, PINE, SALMON, SAND, SLATE, TURQUOISE
 from plots.studies.ppo.convergence_tables import measured_rows
 from plots.studies.ppo.timing import Timing
 from plots.studies.ppo.timing_figures import TITLES
 
 _CURVES = (
-    ("learning.document-n1", "the report's settings, 1 environment", BLUE),
-    ("learning.document-n4", "the report's settings, 4 environments", SKY),
-    ("learning.d4-n1", "preset d4, 1 environment", GREEN),
-    ("learning.d4-n4", "preset d4, 4 environments", BLACK),
-    ("learning.d4-n16", "preset d4, 16 environments", VERMILION),
-    ("learning.faithful-n4", "best faithful (the document's design)", ORANGE),
-    ("learning.best-n4", "best with deviations", PURPLE),
+    ("learning.document-n1", "the report's settings, 1 environment", SLATE),
+    ("learning.document-n4", "the report's settings, 4 environments", TURQUOISE),
+    ("learning.d4-n1", "preset d4, 1 environment", LIME),
+    ("learning.d4-n4", "preset d4, 4 environments", PINE),
+    ("learning.d4-n16", "preset d4, 16 environments", SALMON),
+    ("learning.faithful-n4", "best faithful (the document's design)", SAND),
+    ("learning.best-n4", "best with deviations", LAVENDER),
 )
 # The last two lie on each other where processes and ranks are equally fast: dashes show both.
-_LINES = ((BLUE, "-"), (ORANGE, "-"), (VERMILION, "--"))
+_LINES = ((MODE_COLOURS["serial"], "-"), (MODE_COLOURS["processes"], "-"), (MODE_COLOURS["MPI"], "--"))
 _TITLE = "PPO on Pendulum-v1: interquartile means over seeds, with 95 % bands"
 _RETURN = "mean return of an evaluation"
 

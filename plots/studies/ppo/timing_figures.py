@@ -9,7 +9,7 @@ from experiments.criteria.documents import Documents
 from plots.estimates.measured import Measured
 from plots.figures.curves import Line, Panel, lines_figure, line_through
 from plots.figures.stacked_bars import bars_figure
-from plots.figures.drawing import BLACK, BLUE, ORANGE, VERMILION
+from plots.figures.drawing import MODE_COLOURS, SLATE
 from plots.records import RecordSet
 from plots.render.blocks import Figure
 from plots.render.formats import number
@@ -20,21 +20,20 @@ TITLES = {"as_is": "native cost", "busy": "emulated CPU-bound steps", "wait": "e
 _CAVEAT = "Bars are 95 % intervals. Workers that compute are shown only with a core each; workers that block share cores."
 _PHASES = ("collect", "learn", "wait", "transfer")
 _WORKERS = (2, 4, 8, 16)
-_Series = Sequence[tuple[str, str, str, str, str]]  # label, comparison, pattern of the cells, colour and marker
-# The colour tells the program, and the marker tells its mode.
+_Series = Sequence[tuple[str, str, str, str, str]]  # label, comparison, pattern of the cells, mode and line format
 _SPEEDUPS = (
-    ("PyTorch: Ray actors", "ppo.speedup", "torch-ray-{}", ORANGE, "^"),
-    ("PyTorch: vector processes", "ppo.speedup", "torch-parallel-{}", ORANGE, "s"),
-    ("prl: MPI", "ppo.speedup", "mpi-{}", BLUE, "o"),
-    ("prl: MPI, all-reduce", "ppo.speedup", "mpi-{}-split", BLUE, "P"),
-    ("prl: processes", "ppo.speedup", "processes-{}", BLUE, "s"),
-    ("prl: threads", "ppo.speedup", "threads-{}", BLUE, "v"),
+    ("PyTorch: Ray actors", "ppo.speedup", "torch-ray-{}", "PyTorch", "^-"),
+    ("PyTorch: vector processes", "ppo.speedup", "torch-parallel-{}", "PyTorch", "s:"),
+    ("prl: MPI", "ppo.speedup", "mpi-{}", "MPI", "o-"),
+    ("prl: MPI, all-reduce", "ppo.speedup", "mpi-{}-split", "all-reduce", "P-"),
+    ("prl: processes", "ppo.speedup", "processes-{}", "processes", "s-"),
+    ("prl: threads", "ppo.speedup", "threads-{}", "threads", "v-"),
 )
 _SHARES = (
-    ("weights, Ray", "ppo.weights_share", "torch-ray-{}", BLUE, "^"),
-    ("weights, prl's MPI", "ppo.weights_share", "mpi-{}", BLUE, "o"),
-    ("trajectories, Ray", "ppo.trajectories_share", "torch-ray-{}", VERMILION, "^"),
-    ("trajectories, prl's MPI", "ppo.trajectories_share", "mpi-{}", VERMILION, "o"),
+    ("weights, Ray", "ppo.weights_share", "torch-ray-{}", "PyTorch", "o-"),
+    ("weights, prl's MPI", "ppo.weights_share", "mpi-{}", "MPI", "o-"),
+    ("trajectories, Ray", "ppo.trajectories_share", "torch-ray-{}", "PyTorch", "^:"),
+    ("trajectories, prl's MPI", "ppo.trajectories_share", "mpi-{}", "MPI", "^:"),
 )
 
 
@@ -47,13 +46,13 @@ def _points(timing: Timing, comparison: str, pattern: str) -> dict[int, Measured
 
 def _lines(timing: Timing, series: _Series, scale: float) -> list[Line]:
     lines = []
-    for index, (label, comparison, pattern, colour, marker) in enumerate(series):
+    for index, (label, comparison, pattern, mode, form) in enumerate(series):
         if points := _points(timing, comparison, pattern):
             # Series stand a little apart, so that equal values stay visible.
             shift = 1.04 ** (index - (len(series) - 1) / 2)
             shifted = {shift * workers: point.scaled(scale) for workers, point in points.items()}
             label += hosts_suffix(timing.hosts(pattern.format(workers)) for workers in points)
-            lines.append(line_through(label, colour, shifted, f"{marker}-", bars=True))
+            lines.append(line_through(label, MODE_COLOURS[mode], shifted, form, bars=True))
     return lines
 
 
@@ -72,15 +71,15 @@ def speedup_figure(documents: Documents, records: RecordSet) -> Figure | None:
     distributed = {row["workers"]: row["speedup"] for row in documents.rows("D4.scaling") if row["workers"] > 1}
     parallel = {row["workers"]: row["speedup"] for row in documents.rows("D4.speed") if "parallel" in row["configuration"]}
     forms = (("reported: distributed PPO", "x--", distributed), ("reported: parallel PPO", "+", parallel))
-    reported = [Line(label, BLACK, list(points), list(points.values()), form) for label, form, points in forms]
+    reported = [Line(label, SLATE, list(points), list(points.values()), form) for label, form, points in forms]
     return _by_workers("speedup", records, _SPEEDUPS, reported, "speedup over the program's\nown single process")
 
 
 def communication_figure(experiment: Experiment, documents: Documents, records: RecordSet) -> Figure | None:
     reported = []
-    for row, purpose, colour in zip(documents.rows(experiment.id), ("weights", "trajectories"), (BLUE, VERMILION), strict=True):
+    for row, purpose, form in zip(documents.rows(experiment.id), ("weights", "trajectories"), ("x--", "+:"), strict=True):
         shares = [100 * row["share_of_total"]] * len(_WORKERS)
-        reported.append(Line(f"{purpose}, reported (workers not stated)", colour, _WORKERS, shares, "x--"))
+        reported.append(Line(f"{purpose}, reported (workers not stated)", SLATE, _WORKERS, shares, form))
     return _by_workers("communication", records, _SHARES, reported, "transfers without waiting,\n% of a round")
 
 

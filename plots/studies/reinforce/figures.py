@@ -11,19 +11,19 @@ from experiments.criteria.documents import Documents
 from plots.records import RecordSet
 from plots.render.blocks import Figure
 from plots.figures.curves import Line, Panel, lines_figure, line_through
-from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION
+from plots.figures.drawing import BLACK, GREY, LAVENDER, LIME, MODE_COLOURS, SALMON, SAND, SLATE, TURQUOISE
 from plots.studies.ppo.learning import curve_over_seeds
 from plots.studies.reinforce.runs import Reinforce, busiest_worker_steps, training_returns, training_seconds
 from plots.studies.reinforce.tables import time_rows
 from prl.statistics import mean
 
 _CURVES = (
-    ("learning-n1", "1 environment", BLUE),
-    ("learning-n4", "4 environments", GREEN),
-    ("learning-n16", "16 environments", VERMILION),
-    ("learning-n64", "64 environments", PURPLE),
-    ("learning-capped-n1", "1 environment, episodes of at most 200 steps", SKY),
-    ("learning-capped-n4", "4 environments, episodes of at most 200 steps", ORANGE),
+    ("learning-n1", "1 environment", SLATE),
+    ("learning-n4", "4 environments", LIME),
+    ("learning-n16", "16 environments", SALMON),
+    ("learning-n64", "64 environments", LAVENDER),
+    ("learning-capped-n1", "1 environment, episodes of at most 200 steps", TURQUOISE),
+    ("learning-capped-n4", "4 environments, episodes of at most 200 steps", SAND),
 )
 
 
@@ -57,10 +57,10 @@ def _speedups(reinforce: Reinforce, serial: str, pool: str, costs: NDArray[np.fl
 
 
 _POOLS = (
-    ("processes-4", "serial", "4 processes, sampling", VERMILION, "o"),
-    ("processes-4-split", "serial", "4 processes, sampling and gradients", PURPLE, "s"),
-    ("processes-2", "serial-s2", "2 processes, sampling", BLUE, "^"),
-    ("processes-2-split", "serial-s2", "2 processes, sampling and gradients", SKY, "v"),
+    ("processes-4", "serial", "4 processes, sampling", "processes", "o", "-"),
+    ("processes-4-split", "serial", "4 processes, sampling and gradients", "all-reduce", "s", "-"),
+    ("processes-2", "serial-s2", "2 processes, sampling", "processes", "^", "-."),
+    ("processes-2-split", "serial-s2", "2 processes, sampling and gradients", "all-reduce", "v", "-."),
 )
 
 
@@ -73,8 +73,11 @@ def pool_figure(experiment: Experiment, documents: Documents, records: RecordSet
     at = {"as_is": 0.0, "busy": 1e6 * reinforce.cost_seconds, "wait": 1e6 * reinforce.cost_seconds}
     measured = [row for row in time_rows(experiment, documents, records) if row.speedup is not None]
     lines = [Line("", BLACK, [0, 1e6 * costs[-1]], [1, 1], ":")]
-    for cell, serial, label, colour, marker in shown:
-        lines.append(Line(label, colour, 1e6 * costs, _speedups(reinforce, f"as_is-{serial}", f"as_is-{cell}", costs)))
+    for cell, serial, label, mode, marker, dashes in shown:
+        colour = MODE_COLOURS[mode]
+        projected = _speedups(reinforce, f"as_is-{serial}", f"as_is-{cell}", costs)
+        lines.append(Line("", colour, 1e6 * costs, projected, dashes))
+        lines.append(Line(label, colour, [], [], marker + dashes))  # the legend shows the line with its points' marker
         for row in (row for row in measured if row.definition["cell"] == cell):
             hollow = reinforce.oversubscribed(f"{row.regime}-{cell}")
             lines.append(line_through("", colour, {at[row.regime]: row.speedup}, marker, bars=True, hollow=hollow))

@@ -12,7 +12,7 @@ from plots.estimates.measured import Measured
 from plots.figures.canvas import open_canvas, plain_ticks
 from plots.figures.curve_panels import curve_panels
 from plots.figures.curves import Panel, lines_figure, line_through
-from plots.figures.drawing import BLUE, VERMILION
+from plots.figures.drawing import SALMON, SLATE
 from plots.figures.stacked_bars import label_rows
 from plots.records import RecordSet
 from plots.render.blocks import Figure
@@ -23,11 +23,11 @@ from plots.verdicts.rules import Rules
 def _median_and_seeds(axes: Axes, median: Measured, seeds: list[float], place: int) -> None:
     """What lies beyond the end of the runs is drawn up to that end."""
     limit = median.limit or math.inf
-    axes.plot([min(median.low, limit), min(median.high, limit)], [place, place], color=BLUE, linewidth=2)
-    axes.plot(median.value, place, "D", color=BLUE, markersize=5.5)
-    axes.plot(seeds, [place + 0.22] * len(seeds), "o", color=BLUE, markersize=3.2, alpha=0.55)
+    axes.plot([min(median.low, limit), min(median.high, limit)], [place, place], color=SLATE, linewidth=2)
+    axes.plot(median.value, place, "D", color=SLATE, markersize=5.5)
+    axes.plot(seeds, [place + 0.22] * len(seeds), "o", color=SLATE, markersize=3.2, alpha=0.55)
     if never := sum(map(math.isinf, seeds)):
-        axes.plot(limit, place, ">", color=BLUE, markerfacecolor="none")
+        axes.plot(limit, place, ">", color=SLATE, markerfacecolor="none")
         axes.annotate(f"{never} never", (limit, place - 0.15), ha="right", fontsize=8)
 
 
@@ -63,7 +63,7 @@ def curves_figure(experiment: Experiment, records: RecordSet, axis: str) -> Figu
 
 def lag_figure(experiment: Experiment, records: RecordSet) -> Figure | None:
     rules, parameters = Rules(records), experiment.parameters
-    forms = (("corrected", "with importance ratios", BLUE), ("uncorrected", "all ratios set to 1", VERMILION))
+    forms = (("corrected", "with importance ratios", SLATE), ("uncorrected", "all ratios set to 1", SALMON))
     lags = [lag for lag in parameters["lags"] if all(rules.seeds(f"{parameters[form]}-{lag}") for form, _, _ in forms)]
     if not lags:
         return None

@@ -9,7 +9,7 @@ from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.estimates.measured import Measured
 from plots.figures.curves import Line, Panel, lines_figure
-from plots.figures.drawing import BLACK, BLUE, GREEN, GREY, ORANGE, PURPLE, SKY, VERMILION
+from plots.figures.drawing import BLACK, GREY, MODE_COLOURS, PINE, SALMON, SLATE
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Block, Figure, Row, Table
 from plots.render.formats import NOTHING, milliseconds, number, percent
@@ -36,9 +36,15 @@ _NETWORKS = {
     "10x-10g": ("673,310 parameters, 10 Gb/s", 10.0),
     "100x-10g": ("6.7 million parameters, 10 Gb/s", 100.0),
 }
-_COLOURS = {
-    **{"central": BLACK, "direct": GREY, "ring": ORANGE, "halving-doubling": BLUE},
-    **{"server": VERMILION, "server16": PURPLE, "gossip-ring": SKY, "gossip-exponential": GREEN},
+_LOOKS = {
+    "central": (MODE_COLOURS["MPI"], "o-"),
+    "direct": (MODE_COLOURS["all-reduce"], "^:"),
+    "ring": (MODE_COLOURS["all-reduce"], "s--"),
+    "halving-doubling": (MODE_COLOURS["all-reduce"], "o-"),
+    "server": (PINE, "o-"),
+    "server16": (PINE, "s--"),
+    "gossip-ring": (SLATE, "o-"),
+    "gossip-exponential": (SALMON, "o-"),
 }
 
 
@@ -114,7 +120,8 @@ def _figure(experiment: Experiment, records: RecordSet, labels: dict[str, str], 
         lines = []
         for form, speedups in by_form.items():
             if speedups:
-                lines.append(Line(labels[form], _COLOURS[form], list(speedups), list(speedups.values()), "o-"))
+                colour, marks = _LOOKS[form]
+                lines.append(Line(labels[form], colour, list(speedups), list(speedups.values()), marks))
         if by_form is fixed:
             lines.append(Line("reported by the document", BLACK, list(reported), list(reported.values()), "x"))
         panels.append(Panel([*lines, linear], title=title, ylabel="predicted speedup over serial steps/s", **settings))

@@ -6,7 +6,7 @@ from experiments.criteria.definitions import Experiment
 from plots.render.blocks import Figure
 from plots.figures.canvas import open_canvas
 from plots.figures.stacked_bars import label_rows
-from plots.figures.drawing import BLACK, BLUE, GREY, ORANGE, VERMILION
+from plots.figures.drawing import BLACK, GREY, SALMON, SAND, SLATE
 from plots.verdicts.rules import Rules
 
 
@@ -15,8 +15,8 @@ def search_figure(experiment: Experiment, rules: Rules) -> Figure | None:
     parameters = experiment.parameters
     searches = (
         (parameters["one"], "random search,\none trial at a time", GREY),
-        (parameters["two"], "random search,\ntwo at once", BLUE),
-        (parameters["halving"], "successive halving,\ntwo at once", ORANGE),
+        (parameters["two"], "random search,\ntwo at once", SLATE),
+        (parameters["halving"], "successive halving,\ntwo at once", SAND),
     )
     if not all(rules.seeds(cell) for cell, _, _ in searches):
         return None
@@ -30,7 +30,7 @@ def search_figure(experiment: Experiment, rules: Rules) -> Figure | None:
                 starts = [model["started"] for model in record["models"]]
                 axes.plot(starts, [height] * len(starts), "|", color=BLACK, label="a trial begins")
                 found = [model["reached"] for model in record["models"] if model["reached"] is not None]
-                axes.plot(found, [height] * len(found), "o", color=VERMILION, label="a trial gets to 475")
+                axes.plot(found, [height] * len(found), "o", color=SALMON, label="a trial gets to 475")
         label_rows(axes, [label for _, label, _ in searches])
         axes.set(xlabel="seconds since the search began", xlim=(0, None))
         canvas.legend()

@@ -11,10 +11,10 @@ from plots.records import Record
 from plots.render.blocks import Figure
 from plots.figures.curves import Line, Panel, lines_figure
 from plots.figures.stacked_bars import bars_figure
-from plots.figures.drawing import BLUE, VERMILION
+from plots.figures.drawing import SALMON, SLATE
 from plots.verdicts.rules import Rules, evaluated
 
-_TRANSLUCENT_BLUE = f"{BLUE}70"
+_TRANSLUCENT = f"{SLATE}70"
 
 
 def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:
@@ -30,9 +30,9 @@ def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         lines, passages = [], []
         for run in rules.seeds(way["cell"]):
             returns = {point["seconds"]: point["evaluation_return"] for point in evaluated(run)}
-            lines.append(Line("one seed", _TRANSLUCENT_BLUE, list(returns), list(returns.values())))
+            lines.append(Line("one seed", _TRANSLUCENT, list(returns), list(returns.values())))
             if (first := rules.seconds_to(run, threshold)) in returns:
-                passages.append(Line("it first holds the target", VERMILION, first, returns[first], "o"))
+                passages.append(Line("it first holds the target", SALMON, first, returns[first], "o"))
         title = textwrap.fill(way["label"], 28)
         panels.append(Panel(lines + passages, threshold, title=title, xlim=(0, longest), **settings))
     title = "V-trace on CartPole-v1 with two workers and emulated blocking steps: single seeds, without intervals"

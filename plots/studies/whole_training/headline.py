@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from plots.figures.drawing import GREEN, GREY
+from plots.figures.drawing import GREY, PINE
 from plots.figures.interval_figure import Dot, dots_figure
 from plots.pages.mode_names import with_usual_names
 from plots.pages.standard.notes import listed
@@ -42,9 +42,8 @@ def opening_sentences(records: RecordSet) -> list[str]:
 def _dot(ranking: Ranking, cell: str) -> Dot:
     speedup = ranking.speedups[cell]
     label = f"{ranking.labels[cell]} (oversubscribed)" if speedup.oversubscribed else ranking.labels[cell]
-    # The first page already uses blue for prl and orange for PyTorch, and green for a good result.
     is_fastest = cell in ranking.fastest
-    colour, meaning = (GREEN, "fastest, or tied with the fastest") if is_fastest else (GREY, "other modes")
+    colour, meaning = (PINE, "fastest, or tied with the fastest") if is_fastest else (GREY, "other modes")
     return Dot(with_usual_names(label), speedup, colour, meaning)
 
 

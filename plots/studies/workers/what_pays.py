@@ -12,7 +12,7 @@ from typing import Any
 from experiments.planning.quick import is_in_grid
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import FAILED_CHECK, faults_of
-from plots.figures.drawing import GREEN, GREY, PURPLE, VERMILION
+from plots.figures.drawing import GREY, LAVENDER, PINE, SALMON
 from plots.figures.interval_figure import Dot, dots_figure
 from plots.pages.mode_names import with_usual_names
 from plots.records import RecordSet
@@ -28,9 +28,9 @@ from prl.statistics import Estimate
 NAME = "what-pays"
 _NATIVE = "native cost"
 _KEY = {
-    Kind.CONFIRMED: (GREEN, "more steps/s"),
+    Kind.CONFIRMED: (PINE, "more steps/s"),
     Kind.INCONCLUSIVE: (GREY, "unclear"),
-    Kind.REFUTED: (VERMILION, "fewer steps/s"),
+    Kind.REFUTED: (SALMON, "fewer steps/s"),
 }
 
 
@@ -114,7 +114,7 @@ def what_pays_figure(found: list[Situation]) -> Figure:
             dots.append(Dot(with_usual_names(way.label), way.gain, *_KEY[way.kind]))
             if way.sooner:
                 dots.append(
-                    Dot(f"its speedup to the target ({way.held} seeds)", way.sooner, PURPLE, "time to a target")
+                    Dot(f"its speedup to the target ({way.held} seeds)", way.sooner, LAVENDER, "time to a target")
                 )
     axis = "speedup over each situation's baseline,\nwith 95 % intervals"
     caption = "A time to target includes the luck of the seeds, and its row counts those that got there. An arrow marks a speedup or an interval beyond the axis."
