@@ -28,6 +28,6 @@ def curve_panels(
     for cell, curve in curves.items():
         line = Line("", SLATE, curve.steps, curve.value, band=(curve.low, curve.high))
         panels.append(Panel([*others, line], target, title=labels[cell], **settings))
-    title = f"{subject}: interquartile means over seeds, with 95 % bands"
+    caption = f"{subject}: interquartile means over seeds, with 95 % bands. Each panel has one configuration."
     rows = math.ceil(len(panels) / _PANELS_ACROSS)
-    return lines_figure(name, title, panels, "Each panel has one configuration.", f"Return over {unit}.", rows)
+    return lines_figure(name, "", panels, caption, f"Return over {unit}.", rows)

@@ -165,11 +165,14 @@ def grid_table(grid: Grid, name: str, title: str, with_serial: bool = True) -> T
     return Table(name, title, columns, tuple(rows), figures, figures, data_table(data))
 
 
-def _title(speedups: Sequence[Measured]) -> str:
-    text = "Speedup over the serial run on the same machine,\nwith 95 % intervals"
+def _caption(speedups: Sequence[Measured]) -> str:
+    text = "Speedup over the serial run on the same machine, with 95 % intervals"
     if any(math.isnan(speedup.low) or speedup.confidence < 0.95 for speedup in speedups):
         text += ", or rough ones where the table says so"
-    return f"{text}.\nHollow marks had more busy threads than cores, and grey ones failed a check."
+    return (
+        f"{text}. A mark beyond the dotted line is faster than the serial run. Intervals end at the axis. "
+        "Hollow marks had more busy threads than cores, and grey ones failed a check."
+    )
 
 
 def grids_figure(name: str, grids: dict[str, Grid]) -> Figure:
@@ -185,13 +188,14 @@ def _draw_grids(name: str, grids: dict[str, Grid], wide: bool) -> Figure:
     looks = zip(cycle((PINE, SALMON, TURQUOISE, LAVENDER, SAND, LIME)), cycle("os^DvPX"))
     rows, columns = (1, len(tasks)) if wide else (len(tasks), 1)
     inches = (WIDE_INCHES if wide else PHONE_INCHES, 1.5 + rows * (0.7 + 0.07 * (len(grids) + 1.5) * len(modes)))
-    with open_canvas(name, inches, _title(speedups), nrows=rows, ncols=columns, sharey="row") as canvas:
+    with open_canvas(name, inches, nrows=rows, ncols=columns, sharey="row") as canvas:
         panels = dict(zip(tasks, canvas.panels, strict=True))
         for task, axes in panels.items():
             axes.axvline(1, color=BLACK, linewidth=1, linestyle=":")
             axes.set_title(task, fontsize=9.5, loc="right")
             # The estimates set the scale, because the interval of two or three pairs can be a hundred times as wide.
-            axes.set(xlabel="speedup", xlim=(0, 1.25 * max([1.0, *(speedup.value for speedup in speedups)])))
+            axes.set(xlim=(0, 1.25 * max([1.0, *(speedup.value for speedup in speedups)])))
+            axes.set_xlabel("speedup at native cost")
             label_rows(axes, [_MODES[mode] for mode in modes])
         for index, ((machine, grid), (colour, marker)) in enumerate(zip(grids.items(), looks, strict=False)):
             axes.plot([], [], marker, color=colour, label=legend_label(f"{machine}, {grid.workers} workers"))
@@ -204,5 +208,4 @@ def _draw_grids(name: str, grids: dict[str, Grid], wide: bool) -> Figure:
                     panels[task].plot([speedup.low, speedup.high], [place, place], color=edge, linewidth=1)
                     panels[task].plot(speedup.value, place, marker, color=edge, markerfacecolor=fill, markersize=4)
         canvas.legend(columns)
-        caption = "A mark beyond the dotted line is faster than the serial run. Intervals end at the axis."
-        return canvas.figure(caption, "Speedups by task, parallel mode and machine")
+        return canvas.figure(_caption(speedups), "Speedups by task, parallel mode and machine")

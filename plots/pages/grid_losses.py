@@ -26,8 +26,8 @@ from prl.losses import CAUSE_NAMES, LOSS_NAMES, largest_cause
 _Cells = dict[tuple[str, str], Cell]  # by task and mode
 
 _REMAINDER = (
-    "Slower work is the ideal speedup minus the measured speedup and the other losses. Its interval is estimated "
-    "separately, from each pair of runs, and is widened where necessary to include the value shown."
+    "Slower work is the ideal speedup minus the measured speedup and the other overheads. Its interval is "
+    "estimated separately, from each pair of runs, and is widened where necessary to include the value shown."
 )
 
 
@@ -75,7 +75,7 @@ def _sizes_table(cells: _Cells) -> Table:
     columns = [column for column in losses.SIZE_COLUMNS if column[0] not in LOSS_NAMES.values()]
     for loss, comparison in LOSS_QUANTITIES.items():
         columns.append(estimate_column(LOSS_NAMES[loss], comparison, hundredths_with_interval))
-    table = _table("loss_sizes", "Each speedup and its losses, which add up to the ideal", cells, columns)
+    table = _table("loss_sizes", "Each speedup and its overheads, which add up to the ideal", cells, columns)
     return replace(table, with_intervals=frozenset(map(table.columns.index, LOSS_NAMES.values())))
 
 
@@ -101,13 +101,14 @@ def grid_loss_figure(grid: Grid, records: RecordSet) -> Figure | None:
         return None
     cores = "1 core" if records.usable_cores == 1 else f"{records.usable_cores} cores"
     pairs = min(bar["speedup"].n for bars in panels.values() for bar in bars.values())
+    basis = f"{grid.workers} workers on {cores}, at native cost"
     setting = (
-        f"{grid.workers} workers on {cores}, measured at native cost (no emulation), with at least {pairs} timings for "
-        "each bar.\nThe percentage is the share of the serial run's time that goes to collecting experience."
+        f"There are at least {pairs} timings for each bar. "
+        "The percentage is the share of the serial run's time that goes to collecting experience."
     )
     if any("SAC" in task for task in panels):
-        setting += "\nSAC has 64x64 networks and batches of 64."
-    return loss_figure("losses", panels, "the serial run", setting)
+        setting += " SAC has 64x64 networks and batches of 64."
+    return loss_figure("losses", panels, "the serial run", setting, basis)
 
 
 def grid_loss_blocks(grid: Grid, records: RecordSet) -> list[Block]:
@@ -115,11 +116,11 @@ def grid_loss_blocks(grid: Grid, records: RecordSet) -> list[Block]:
     if figure is None:
         return []
     cells = _cells(grid, records)
-    largest = _table("losses", "The largest loss of each task and mode", cells, losses.LARGEST_COLUMNS)
+    largest = _table("losses", "The largest overhead of each task and mode", cells, losses.LARGEST_COLUMNS)
     return [
         Heading(2, "Why the speedups are below the ideal"),
         figure,
         Paragraph(losses.METHOD),
-        Details("The largest losses", (largest,)),
-        Details("The sizes of all losses", (_sizes_table(cells), Paragraph(_REMAINDER))),
+        Details("The largest overheads", (largest,)),
+        Details("The sizes of all overheads", (_sizes_table(cells), Paragraph(_REMAINDER))),
     ]

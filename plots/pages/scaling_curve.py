@@ -86,7 +86,7 @@ def curve_answer(records: RecordSet) -> list[Paragraph]:
 
 
 def _figure(curves: dict[str, _Curve], counts: list[int], title: str) -> Figure:
-    with open_canvas("scaling-curve", (6.5, 4.6), title) as canvas:
+    with open_canvas("scaling-curve", (6.5, 4.6)) as canvas:
         (axes,) = canvas.panels
         axes.plot([1, *counts], [1, *counts], ":", color=BLACK, label="ideal")
         for (label, curve), marker in zip(curves.items(), cycle("os^D"), strict=False):
@@ -100,9 +100,10 @@ def _figure(curves: dict[str, _Curve], counts: list[int], title: str) -> Figure:
                 axes.plot([count, count], [speedup.low, speedup.high], color=colour, linewidth=1)
         axes.set_xscale("log", base=2)
         axes.set_xticks([1, *counts], list(map(str, [1, *counts])))
-        axes.set(xlabel="workers", ylabel="speedup in steps/s", ylim=(0, 1.05 * counts[-1]))
+        axes.set(xlabel="workers", ylabel="speedup in steps/s, at native cost", ylim=(0, 1.05 * counts[-1]))
         canvas.legend(columns=2)
-        return canvas.figure("Vertical lines are intervals.", "Speedup by the number of workers")
+        caption = f"Speedup of {literal(title)}. Vertical lines are intervals."
+        return canvas.figure(caption, "Speedup by the number of workers")
 
 
 def _cell(speedup: Measured | None) -> str:

@@ -107,7 +107,7 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> li
     if not bars:
         return []
     sentences = (
-        f"The largest loss was the expected one in {named} of {len(bars)} trials.",
+        f"The largest overhead was the expected one in {named} of {len(bars)} trials.",
         f"In {sum(agreements)} of the {len(agreements)} trials with a prediction, it also lay within 5 points of that.",
     )
     return [Answer(sentences), loss_figure("planted-causes", {"": bars}, "the serial run")]

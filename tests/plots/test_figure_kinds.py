@@ -1,17 +1,24 @@
 """The three kinds of figure that the studies share, and the caveats that a study's drawing carries."""
 
 import math
+from dataclasses import replace
 
 import pytest
 from matplotlib.text import Text
 
+from experiments.criteria.documents import load_documents
 from experiments.planning.study import study_named
 from plots.figures.canvas import open_canvas
 from plots.figures.curves import Line, Panel, line_through, lines_figure
-from plots.figures.drawing import BLUE
+from plots.figures.drawing import BLUE, MODE_COLOURS
 from plots.figures.interval_figure import interval_figure
 from plots.figures.stacked_bars import bars_figure
+from plots.pages.grid import grid_of, grids_figure
+from plots.pages.grid_losses import grid_loss_figure
+from plots.render.html import render_html
+from plots.render.markdown import render_markdown
 from plots.studies import schedules, three_ways
+from plots.studies.ppo.timing_figures import speedup_figure
 from prl.statistics import Estimate
 
 
@@ -65,3 +72,23 @@ def test_the_released_labels_of_line_ends_keep_their_order_and_their_distance():
         label_ends(canvas.panels[0], [(1, 0.51, "upper", BLUE), (1, 0.5, "lower", BLUE)], 0.1)
         heights = {text.get_text(): text.get_position()[1] for text in canvas.panels[0].texts}
     assert heights == pytest.approx({"lower": 0.5, "upper": 0.6})
+
+
+def test_a_long_explanation_is_in_the_caption_of_both_formats_and_not_in_the_drawing(drawings, reference_records):
+    grid = grid_of(reference_records)
+    figures = [
+        grids_figure("grid", {"here": grid}),
+        grid_loss_figure(grid, reference_records),
+        speedup_figure(load_documents(), reference_records),
+    ]
+    assert all(len(drawing.get_suptitle()) <= 60 for drawing in drawings)
+    for figure in figures:
+        assert figure.caption and figure.caption in render_markdown([figure])
+        assert f"<figcaption>{figure.caption}<" in render_html("", [replace(figure, wide=None)])
+
+
+def test_no_panel_of_speedups_by_workers_is_nearly_empty(drawings, reference_records):
+    speedup_figure(load_documents(), reference_records)
+    for axes in drawings[0].axes:
+        measured = [line for line in axes.lines if line.get_color() in MODE_COLOURS.values()]
+        assert sum(len(line.get_xdata()) for line in measured) > 2

@@ -141,6 +141,7 @@ def line_looks(colours: Mapping[str, str]) -> dict[str, dict[str, Any]]:
         repeats = sum(look["color"] == colour for look in looks.values())
         marker = MARKERS[(repeats - 1) % len(MARKERS)] if repeats else ""
         looks[title] = {"color": colour, "linestyle": dashes, "marker": marker, "markevery": 0.15}
+        looks[title]["zorder"] = 2 + DASHES.index(dashes) / 10  # A solid line on top would hide the others.
     return looks
 
 

@@ -116,6 +116,6 @@ def bandwidth_figure(experiment: Experiment, records: RecordSet) -> Figure | Non
         lines.append(Line(label, colour, gigabits, times))
     across, up = "bandwidth of the link each way, Gb/s", "predicted time of an exchange, ms"
     panel = Panel(lines, xlabel=across, xscale="log", ylabel=up, yscale="log")
-    title = f"Prediction for {workers} workers and {floats:,} floats, without latency or intervals"
-    caption = "A codec saves time where its line lies below the black one, whether or not PPO learns with it."
-    return lines_figure("communication-bandwidth", title, [panel], caption, "Predicted time by bandwidth and codec.")
+    caption = f"Prediction for {workers} workers and {floats:,} floats, without latency or intervals. "
+    caption += "A codec saves time where its line lies below the black one, whether or not PPO learns with it."
+    return lines_figure("communication-bandwidth", "", [panel], caption, "Predicted time by bandwidth and codec.")

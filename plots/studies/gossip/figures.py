@@ -19,12 +19,12 @@ from plots.studies.gossip.traffic import Traffic, includes_normaliser
 from prl.statistics import interquartile_mean
 
 _COLOURS = {
-    "ring": SLATE, "hypercube": TURQUOISE, "exponential": LIME, "one-peer": SALMON, "random-pairs": SAND, "random-peer": LAVENDER,
+    "ring": TURQUOISE, "hypercube": SLATE, "exponential": LIME, "one-peer": SALMON, "random-pairs": SAND, "random-peer": LAVENDER,
 }  # fmt: skip
 _LOWEST = 1e-10
 _MEETINGS_SHOWN = 30
 # The rows that get a learning curve, by the end of their cells' names.
-_LINES = {"server": PINE, "all-reduce": MODE_COLOURS["all-reduce"], **_COLOURS, "free-pairs": TURQUOISE, "mixing": SAND, "pairs": TURQUOISE}
+_LINES = {"server": PINE, "all-reduce": MODE_COLOURS["all-reduce"], **_COLOURS, "free-pairs": SLATE, "mixing": SAND, "pairs": SLATE}
 
 
 def _expected_line(relative: NDArray[np.float64], graph: str, members: int) -> NDArray[np.float64] | None:
@@ -54,9 +54,9 @@ def mixing_figure(experiment: Experiment, rules: Rules) -> Figure | None:
     if not records:
         return None
     panels = [_mixing_panel(records, members) for members in experiment.parameters["members"]]
-    title = f"Gossip without learning: root mean square of {len(records)} seeds, and theory (dotted)"
-    caption = "With 4 workers, the ring, the hypercube and the static exponential graph have the same slope."
-    return lines_figure("gossip-mixing", title, panels, caption, "Disagreement by gossip round, a line for each graph.")
+    caption = f"Gossip without learning: root mean square of {len(records)} seeds, and theory (dotted). "
+    caption += "With 4 workers, the ring, the hypercube and the static exponential graph have the same slope."
+    return lines_figure("gossip-mixing", "", panels, caption, "Disagreement by gossip round, a line for each graph.")
 
 
 def _curves(
@@ -83,8 +83,8 @@ def _curves(
                 label, colour = f"{row['label']} (n = {len(curves)})", _LINES[row["cell"].partition("-")[2]]
                 lines.append(Line(label, colour, amounts.mean(axis=1), interquartile_mean(values)))
         panels.append(Panel(lines, yscale=scale, ylabel=quantity.replace("_", " "), **across))
-    title += ": interquartile means over n seeds, without intervals"
-    caption = "All runs take the same number of steps. They clip their gradients, which can hurt small batches."
+    caption = "The lines are interquartile means over n seeds, without intervals. "
+    caption += "All runs take the same number of steps. They clip their gradients, which can hurt small batches."
     return lines_figure(name, title, panels, caption, f"Return over {unit}.")
 
 

@@ -34,7 +34,8 @@ def _panel(lines: list[Line], across: str, ticks: list[int], unit: str, **settin
 def _figure(name: str, panels: list[Panel], description: str, caption: str = "", rows: int = 1) -> list[Block]:
     if not any(panel.lines for panel in panels):
         return []
-    return [lines_figure(name, _READING, panels, caption or f"{description}.", description, rows, narrow=rows > 1)]
+    caption = f"{description}. {_READING} {caption}".strip()
+    return [lines_figure(name, "", panels, caption, description, rows, narrow=rows > 1)]
 
 
 def seconds_figure(results: Results) -> list[Block]:

@@ -78,9 +78,9 @@ def _figure(name: str, tabular: Tabular, setting: str, stated: list[_Panel]) -> 
     for title, label, across, looks in stated:
         if lines := [_line(tabular.seeds(cell), across, *look) for cell, look in looks.items() if tabular.runs(cell)]:
             panels.append(Panel(lines, title=title, xlabel=label, **_AXES))
-    title = f"{setting}: median and range of the seeds"
-    caption = "The error of Q-learning on a random MDP with 64 state-action pairs."
-    return lines_figure(name, title, panels, caption, "The distance to Q*, on logarithmic axes.") if panels else None
+    caption = "The error of Q-learning on a random MDP with 64 state-action pairs. "
+    caption += f"{setting}. A line is the median of the seeds, and its band is their range."
+    return lines_figure(name, "", panels, caption, "The distance to Q*, on logarithmic axes.") if panels else None
 
 
 def forms_figure(tabular: Tabular) -> Figure | None:

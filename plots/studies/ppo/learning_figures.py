@@ -14,8 +14,8 @@ from plots.studies.ppo.timing import Timing
 from plots.studies.ppo.timing_figures import TITLES
 
 _CURVES = (
-    ("learning.document-n1", "the report's settings, 1 environment", SLATE),
-    ("learning.document-n4", "the report's settings, 4 environments", TURQUOISE),
+    ("learning.document-n1", "the PPO document's settings, 1 environment", SLATE),
+    ("learning.document-n4", "the PPO document's settings, 4 environments", TURQUOISE),
     ("learning.d4-n1", "preset d4, 1 environment", LIME),
     ("learning.d4-n4", "preset d4, 4 environments", PINE),
     ("learning.d4-n16", "preset d4, 16 environments", SALMON),
@@ -24,7 +24,7 @@ _CURVES = (
 )
 # The last two lie on each other where processes and ranks are equally fast: dashes show both.
 _LINES = ((MODE_COLOURS["serial"], "-"), (MODE_COLOURS["processes"], "-"), (MODE_COLOURS["MPI"], "--"))
-_TITLE = "PPO on Pendulum-v1: interquartile means over seeds, with 95 % bands"
+_READING = "PPO on Pendulum-v1: interquartile means over seeds, with 95 % bands."
 _RETURN = "mean return of an evaluation"
 
 
@@ -43,8 +43,8 @@ def curves_over_steps(experiment: Experiment, records: RecordSet, documents: Doc
     if learning.optimum:
         lines.append(Line("best possible mean return", BLACK, [0, last], [learning.optimum["mean_return"]] * 2, ":"))
     panel = Panel(lines, threshold, xlabel="environment steps (thousands)", ylabel=_RETURN, xlim=(0, None))
-    caption = "All modes with equal environments follow one curve."
-    return lines_figure("learning-over-steps", _TITLE, [panel], caption, "Return over steps", narrow=True)
+    caption = f"{_READING} All modes with equal environments follow one curve."
+    return lines_figure("learning-over-steps", "", [panel], caption, "Return over steps", narrow=True)
 
 
 def curves_over_seconds(experiment: Experiment, records: RecordSet) -> Figure | None:
@@ -66,5 +66,5 @@ def curves_over_seconds(experiment: Experiment, records: RecordSet) -> Figure | 
                 why = "too few cores" if curve and speed else "not run"
                 lines.append(Line(f"{row['label']}, {TITLES[timing.regime]}: {why}", colour, [], [], " "))
         panels.append(Panel(lines, experiment.parameters["threshold_return"], title=TITLES[timing.regime], **settings))
-    caption = "The seconds are the steps divided by each mode's steps/s, whose uncertainty the bands leave out."
-    return lines_figure("learning-over-seconds", _TITLE, panels, caption, "Return over seconds")
+    caption = f"{_READING} The seconds are the steps divided by each mode's steps/s, whose uncertainty the bands leave out."
+    return lines_figure("learning-over-seconds", "", panels, caption, "Return over seconds")

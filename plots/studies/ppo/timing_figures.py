@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Sequence
+from dataclasses import replace
 
 from experiments.criteria.definitions import REGIMES, Experiment
 from experiments.criteria.documents import Documents
 from plots.estimates.measured import Measured
 from plots.figures.curves import Line, Panel, lines_figure, line_through
 from plots.figures.stacked_bars import bars_figure
-from plots.figures.drawing import MODE_COLOURS, SLATE
+from plots.figures.drawing import GREY, MODE_COLOURS
 from plots.records import RecordSet
 from plots.render.blocks import Figure
 from plots.render.formats import number
@@ -56,22 +58,47 @@ def _lines(timing: Timing, series: _Series, scale: float) -> list[Line]:
     return lines
 
 
+def _two_workers_panel(timings: Sequence[Timing], series: _Series, reported: list[Line], scale: float, quantity: str) -> Panel:
+    """Compares the kinds of step with two workers. A reported value is a level across all of them."""
+    edges = (-0.5, len(timings) - 0.5)
+    lines = [replace(line, x=edges, y=[line.y[0]] * 2) for line in reported if line.x[0] == 2]
+    for index, (label, comparison, pattern, mode, form) in enumerate(series):
+        shift = 0.1 * (index - (len(series) - 1) / 2)
+        for place, timing in enumerate(timings):
+            if point := _points(timing, comparison, pattern).get(2):
+                name = label + hosts_suffix([timing.hosts(pattern.format(2))])
+                lines.append(line_through(name, MODE_COLOURS[mode], {place + shift: point.scaled(scale)}, form, bars=True))
+    kinds = [textwrap.fill(TITLES[timing.regime], 10) for timing in timings]
+    across = {"xlim": edges, "xticks": range(len(kinds)), "xticklabels": kinds}
+    return Panel(lines, title="2 workers, by kind of step", ylabel=quantity, yscale="log", **across)
+
+
 def _by_workers(name: str, records: RecordSet, series: _Series, reported: list[Line], quantity: str) -> Figure | None:
-    """A panel for each regime that has points, all on one logarithmic scale. A `quantity` with % is that of a share."""
+    """A panel for each regime with more than two workers, and one for the rest. A `quantity` with % is that of a share."""
     across = {"xlabel": f"workers (this host has {records.usable_cores} cores)", "xscale": "log", "xticks": _WORKERS}
+    scale = 100 if "%" in quantity else 1
+    measured = []
     panels = []
     for regime in REGIMES:
-        if lines := _lines(Timing(records, regime), series, 100 if "%" in quantity else 1):
-            panels.append(Panel(reported + lines, title=TITLES[regime], ylabel=quantity, yscale="log", **across))
-    caption = "The vertical scale is logarithmic. The curves are shifted sideways, so that equal values stay visible."
-    return lines_figure(name, _CAVEAT, panels, caption, f"{name.capitalize()} by workers", narrow=True) if panels else None
+        timing = Timing(records, regime)
+        counts = {workers for _, comparison, pattern, _, _ in series for workers in _points(timing, comparison, pattern)}
+        if counts:
+            measured.append(timing)
+        if counts - {2}:
+            lines = reported + _lines(timing, series, scale)
+            panels.append(Panel(lines, title=TITLES[regime], ylabel=quantity, yscale="log", **across))
+    if len(panels) < len(measured):
+        panels.insert(0, _two_workers_panel(measured, series, reported, scale, quantity))
+    caption = f"{name.capitalize()} of PPO beside the PPO document's figures, on a logarithmic scale. {_CAVEAT} "
+    caption += "The points are shifted sideways, so that equal values stay visible."
+    return lines_figure(name, "", panels, caption, f"{name.capitalize()} by workers", narrow=True) if panels else None
 
 
 def speedup_figure(documents: Documents, records: RecordSet) -> Figure | None:
     distributed = {row["workers"]: row["speedup"] for row in documents.rows("D4.scaling") if row["workers"] > 1}
     parallel = {row["workers"]: row["speedup"] for row in documents.rows("D4.speed") if "parallel" in row["configuration"]}
     forms = (("reported: distributed PPO", "x--", distributed), ("reported: parallel PPO", "+", parallel))
-    reported = [Line(label, SLATE, list(points), list(points.values()), form) for label, form, points in forms]
+    reported = [Line(label, GREY, list(points), list(points.values()), form) for label, form, points in forms]
     return _by_workers("speedup", records, _SPEEDUPS, reported, "speedup over the program's\nown single process")
 
 
@@ -79,7 +106,7 @@ def communication_figure(experiment: Experiment, documents: Documents, records: 
     reported = []
     for row, purpose, form in zip(documents.rows(experiment.id), ("weights", "trajectories"), ("x--", "+:"), strict=True):
         shares = [100 * row["share_of_total"]] * len(_WORKERS)
-        reported.append(Line(f"{purpose}, reported (workers not stated)", SLATE, _WORKERS, shares, form))
+        reported.append(Line(f"{purpose}, reported (workers not stated)", GREY, _WORKERS, shares, form))
     return _by_workers("communication", records, _SHARES, reported, "transfers without waiting,\n% of a round")
 
 

@@ -40,9 +40,9 @@ def curve_figure(documents: Documents, records: RecordSet) -> Figure | None:
     reported = [row["mean_return_after_200_epochs"] for row in documents.rows("D0.reinforce")]
     lines.append(Line("reported after 200 epochs", BLACK, [200] * len(reported), reported, "x"))
     panel = Panel(lines, xlabel="epochs of 128 episodes", ylabel="mean return of the epoch's episodes", ylim=(0, None))
-    title = "REINFORCE on CartPole: means over n seeds, with 95 % bands"
-    caption = "Episodes have at most 500 steps, or 200 where stated."
-    return lines_figure("reinforce-curves", title, [panel], caption, "Return by epoch")
+    caption = "REINFORCE on CartPole: means over n seeds, with 95 % bands. "
+    caption += "Episodes have at most 500 steps, or 200 where stated."
+    return lines_figure("reinforce-curves", "", [panel], caption, "Return by epoch")
 
 
 def _speedups(reinforce: Reinforce, serial: str, pool: str, costs: NDArray[np.float64]) -> NDArray[np.float64]:
@@ -85,7 +85,8 @@ def pool_figure(experiment: Experiment, documents: Documents, records: RecordSet
     scale = SymmetricalLogScale(None, linthresh=0.01, linscale=0.5)
     across, up = "time for which a step blocks (µs, logarithmic; 0 is the native cost)", "speedup over the serial code"
     panel = Panel(lines, xscale=scale, xlim=(-2e-3, 2e3), ylim=(0, 4.2), xlabel=across, ylabel=up)
-    title = "REINFORCE in prl: lines are projected, and points come from timed epochs.\n"
-    title += "Bars are 95 % intervals. Hollow points had more busy workers than cores."
-    caption = "The lines follow from the seconds at native cost and the steps of the busiest worker."
+    title = "Lines are projected, and step costs are emulated"
+    caption = "The speedup of REINFORCE in prl. Points come from timed epochs, and bars are 95 % intervals. "
+    caption += "Hollow points had more busy workers than cores. "
+    caption += "The lines follow from the seconds at native cost and the steps of the busiest worker."
     return lines_figure("reinforce-pool", title, [panel], caption, "Speedup by the cost of a step")

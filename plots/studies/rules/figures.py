@@ -41,8 +41,7 @@ def passage_figure(experiment: Experiment, records: RecordSet) -> Figure | None:
         caveat = ", more busy workers than cores" if rules.oversubscribed(row["cell"]) else ""
         labels.append(f"{row['label']}\n{row['task']}, target {row['threshold_return']:g}{caveat}")
     units = {"steps": rules.steps_to, "seconds": rules.seconds_to}
-    title = "Until the target is held: medians with 95 % intervals, and single seeds (dots)"
-    with open_canvas("rules-passage", (11, 0.45 * len(rows) + 1.2), title, ncols=2, sharey=True) as canvas:
+    with open_canvas("rules-passage", (11, 0.45 * len(rows) + 1.2), ncols=2, sharey=True) as canvas:
         for axes, (unit, to_target) in zip(canvas.panels, units.items(), strict=True):
             for place, row in enumerate(rows):
                 if median := at_target(f"{unit}_to_target", rules, row):
@@ -51,7 +50,8 @@ def passage_figure(experiment: Experiment, records: RecordSet) -> Figure | None:
             axes.set(xscale="log", xlabel=f"training {unit} (logarithmic)")
             plain_ticks(axes.xaxis)
             label_rows(axes, labels)
-        caption = "Each algorithm has its own preset. Seconds leave out start-up and evaluations."
+        caption = "Steps and seconds until the target is held: medians with 95 % intervals, and single seeds (dots). "
+        caption += "Each algorithm has its own preset. Seconds leave out start-up and evaluations."
         return canvas.figure(caption, "Steps and seconds to the target by algorithm.")
 
 
@@ -76,9 +76,9 @@ def lag_figure(experiment: Experiment, records: RecordSet) -> Figure | None:
             points = [rules.estimates.of(f"rules.{comparison}", f"{parameters[form]}-{lag}") for lag in lags]
             lines.append(line_through(label, colour, dict(enumerate(points))))
         panels.append(Panel(lines, title=title, ylim=(0, 520), **across))
-    title = "V-trace on CartPole-v1, with 95 % intervals over seeds"
-    caption = "The acting parameters are kept a fixed number of updates behind the learner's."
-    return lines_figure("rules-lag", title, panels, caption, "Return by policy lag, with and without correction.")
+    caption = "V-trace on CartPole-v1, with 95 % intervals over seeds. "
+    caption += "The acting parameters are kept a fixed number of updates behind the learner's."
+    return lines_figure("rules-lag", "", panels, caption, "Return by policy lag, with and without correction.")
 
 
 def all_figures(experiments: Mapping[str, Experiment], records: RecordSet) -> list[Figure | None]:

@@ -125,8 +125,9 @@ def _figure(experiment: Experiment, records: RecordSet, labels: dict[str, str], 
         if by_form is fixed:
             lines.append(Line("reported by the document", BLACK, list(reported), list(reported.values()), "x"))
         panels.append(Panel([*lines, linear], title=title, ylabel="predicted speedup over serial steps/s", **settings))
-    title = "Projected by an unvalidated simulation, without intervals: 67,331 parameters and links of 10 Gb/s"
-    caption = "Where the batch grows with the workers, more steps/s need not mean faster learning."
+    title = "Projected by an unvalidated simulation"
+    caption = "Projected speedups for 67,331 parameters and links of 10 Gb/s, without intervals. "
+    caption += "Where the batch grows with the workers, more steps/s need not mean faster learning."
     return lines_figure("simulated-speedup", title, panels, caption, "Predicted speedup by workers and strategy.")
 
 
