@@ -1,4 +1,4 @@
-"""SAC, TRPO and multi-agent PPO by parallel mode, which the PPO report leaves to future work."""
+"""SAC, TRPO and multi-agent PPO by parallel mode, which the PPO document leaves to future work."""
 
 from __future__ import annotations
 

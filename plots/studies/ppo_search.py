@@ -1,4 +1,4 @@
-"""The searches that choose the best cases of the PPO report's convergence table."""
+"""The searches that choose the best cases of the PPO document's convergence table."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The PPO report (D4): its four tables, its claims, and what its own figures imply."""
+"""The PPO document (D4): its four tables, its claims, and what its own figures imply."""
 
 from __future__ import annotations
 

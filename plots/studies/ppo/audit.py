@@ -81,5 +81,5 @@ def audit_blocks(experiment: Experiment, documents: Documents, records: RecordSe
         "the part of that loss that the reported communication explains": percent(stated / (taken - ideal)),
     }
     rows = tuple(map(Row, (figures | _return_figures(documents, records)).items()))
-    table = Table("D4.implied", "What else follows from the report's figures", ("quantity", "value"), rows, frozenset({1}))
+    table = Table("D4.implied", "What else follows from the PPO document's figures", ("quantity", "value"), rows, frozenset({1}))
     return [_amdahl_table(experiment, documents), table]

@@ -1,4 +1,4 @@
-"""The PPO report's four tables in their own rows and columns, each with the sentence that answers it."""
+"""The PPO document's four tables in their own rows and columns, each with the sentence that answers it."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ _SPEED_TABLES = {
     "scaling": ("Scaling", "scaling", "Scaling of distributed PPO"),
 }
 _PROGRAMS = Paragraph(
-    "'PyTorch' is the report's program, written again. Emulated steps give one process of each program about the "
-    "reported speed, so prl sleeps longer, which raises its speedups."
+    "'PyTorch' is the PPO document's program, written again. Emulated steps give one process of each program about "
+    "the reported speed, so prl sleeps longer, which raises its speedups."
 )
 _ONE_RUN_OR_MANY = Paragraph(
     "The claim that parallel sampling converges sooner can still get a verdict below: this table asks whether one run "
@@ -62,7 +62,7 @@ def _speed_verdict(figure: Comparison | None, timing: Timing) -> Cells:
 
 def speedup_answer(timing: Timing, workers: int, reported: float) -> str:
     """prl's steps sleep for another time, so its speedup does not compare and is left out."""
-    text = f"The PPO report gives a speedup of {reported:.1f} with {workers} workers"
+    text = f"The PPO document gives a speedup of {reported:.1f} with {workers} workers"
     if gain := sound(timing.speedup(f"torch-ray-{workers}")):
         return f"{text}; here, with {_STEPS[timing.regime]}, its design in PyTorch reaches {inline_cell(gain)}."
     return f"{text}; its own program has no valid measurement here."
@@ -70,7 +70,7 @@ def speedup_answer(timing: Timing, workers: int, reported: float) -> str:
 
 def convergence_answer(experiment: Experiment, documents: Documents, learning: Learning, row: dict[str, Any]) -> str:
     reported, target = documents.row(experiment.id, *row["document"]), experiment.parameters["threshold_return"]
-    text = f"With {reported['workers']} workers, the PPO report needs {whole(reported['steps_to_minus_200'])} steps"
+    text = f"With {reported['workers']} workers, the PPO document needs {whole(reported['steps_to_minus_200'])} steps"
     median = inline(*learning.steps_cells(row["cell"], target, HELD)[:2])
     here = f"the median seed of prl needs {median}" if learning.seeds(row["cell"]) else "that was not measured"
     return f"{text} to reach a return of {target:g}; here {here}."
@@ -79,7 +79,7 @@ def convergence_answer(experiment: Experiment, documents: Documents, learning: L
 def communication_answer(records: RecordSet, time: Comparison, share: Comparison) -> str:
     """`time` and `share` are those of weights and trajectories together."""
     text = (
-        f"In the PPO report, communication takes {whole(time.document)} ms, or {percent(share.document, 3)} of a "
+        f"In the PPO document, communication takes {whole(time.document)} ms, or {percent(share.document, 3)} of a "
         f"round; here, with {share.workers} workers and {_STEPS[share.regime]},"
     )
     shares = {"Ray takes": share.design, "prl's MPI takes": share.ours}
