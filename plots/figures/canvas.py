@@ -42,7 +42,7 @@ class Canvas:
             legend.get_title().set_fontsize(9)
 
     def figure(self, caption: str, description: str, fit: bool = False) -> Figure:
-        """With `fit`, the figure keeps to the width that a user's style asks for."""
+        """Finishes the drawing. With `fit`, the figure keeps to the width that a user's style asks for."""
         for axes in self.panels:
             if not axes.has_data() and not axes.get_xlabel():
                 axes.remove()  # a grid's last row may have panels to spare
@@ -51,7 +51,7 @@ class Canvas:
 
 @contextmanager
 def open_canvas(name: str, inches: tuple[float, float], title: str = "", **grid: Any) -> Iterator[Canvas]:
-    """`grid` has the options of Matplotlib's subplots(), such as `ncols` and `sharey`."""
+    """Opens an empty figure. `grid` has the options of Matplotlib's subplots(), such as `ncols` and `sharey`."""
     with style(name):
         drawing, panels = plt.subplots(figsize=inches, squeeze=False, layout="constrained", **grid)
         if inches[0] <= PHONE_INCHES:
@@ -62,7 +62,7 @@ def open_canvas(name: str, inches: tuple[float, float], title: str = "", **grid:
 
 
 def for_both_widths(draw: Callable[[bool], Figure]) -> Figure:
-    """The figure for a phone, with its form for a wide window. `draw` is told whether to draw the wide one."""
+    """Returns a figure with one layout for phones and one for wide windows. `draw(True)` draws the wide one."""
     figure = draw(False)
     return figure if has_user_size() else replace(figure, wide=cache(lambda: draw(True).svg))
 

@@ -17,7 +17,7 @@ _PANELS_ACROSS = 3
 def curve_panels(
     name: str, subject: str, rules: Rules, labels: Mapping[str, str], axis: str, target: float
 ) -> Figure | None:
-    """`labels` are those of the configurations, and `axis` is 'steps' or 'seconds'."""
+    """Draws a panel for each configuration in `labels`, which gives its title. `axis` is 'steps' or 'seconds'."""
     curves = {cell: rules.curve(cell, axis, _POINTS) for cell in labels if rules.seeds(cell)}
     if not curves:
         return None

@@ -34,7 +34,7 @@ class Line:
 
 
 class Panel:
-    """`settings` are those of Axes.set(), such as `title` and `xscale`. A dashed line marks the `target`."""
+    """One plot of a figure. `settings`, such as `title`, go to Axes.set(). A dashed line marks the `target`."""
 
     def __init__(self, lines: Sequence[Line], target: float | None = None, **settings: Any):
         self.lines = lines

@@ -22,7 +22,7 @@ def _wrapped(text: Text, pixels: float) -> str:
 
 
 def _narrow_legend(axes: Axes, wide: Legend, pixels: float) -> Legend:
-    """With as many columns as fit."""
+    """Replaces a legend by one with as many columns as fit into `pixels`."""
     handles, _ = axes.get_legend_handles_labels()
     labels = [_wrapped(text, _LEGEND_LABELS * pixels) for text in wide.get_texts()]
     size = wide.get_texts()[0].get_fontsize()

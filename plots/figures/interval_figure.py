@@ -1,4 +1,4 @@
-"""Figures of labelled estimates: a dot with its interval for each, below its label and its figures."""
+"""Figures of labelled estimates: a dot with its interval for each, below its label and its numbers."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ class Dot:
     label: str
     estimate: Estimate
     colour: str = SLATE
-    meaning: str = ""  # of the colour, for the legend
+    meaning: str = ""  # what the legend says about the colour
 
 
 def _write(axes: Axes, text: str, place: float, letters: int = _LETTERS, side: str = "left", **look: Any) -> float:
@@ -128,7 +128,7 @@ def dots_figure(
 
 
 def labelled_estimates(table: Table) -> list[tuple[str, Estimate]]:
-    """Of a table with one column of intervals. The columns before its first figure are the label."""
+    """Returns each row's label and estimate from a table with one column of intervals. Leading text is the label."""
     found = []
     for row in table.rows:
         label = ", ".join(map(str, row.cells[: min(table.numeric)]))
@@ -139,7 +139,7 @@ def labelled_estimates(table: Table) -> list[tuple[str, Estimate]]:
 def interval_figure(
     name: str, quantity: str, estimates: Sequence[tuple[str, Estimate]], mark: float | None = None
 ) -> list[Figure]:
-    """The figure of one group of dots, or none without estimates."""
+    """Returns a list with one figure of the estimates, or an empty list if there are none."""
     dots = [Dot(label, estimate) for label, estimate in estimates]
     axis = f"{quantity}\n(lines show confidence intervals)"
     caption = f"Dots show the {quantity}, and lines show its interval."

@@ -11,7 +11,7 @@ from plots.figures.canvas import open_canvas
 from plots.figures.drawing import OTHER_COLOURS
 from plots.render.blocks import Figure
 
-# The labels of the bars, and by the name of each part its width in every bar.
+# The bars' labels, and a mapping from each part's name to its width in every bar.
 Bars = tuple[Sequence[str], Mapping[str, Sequence[float]]]
 _OVERSUBSCRIBED = " (oversubscribed)"
 

@@ -72,7 +72,7 @@ class Grid:
 
 
 def grid_of(records: RecordSet) -> Grid | None:
-    """None if no speedup was measured."""
+    """Collects the speedups by mode and task. Returns None if no speedup was measured."""
     estimates = Estimates(records, f"{GRID_STUDY}.")
     cells = [cell for name, cell in records.plan["cells"].items() if is_in_grid(name)]
     tasks = {cell["group"]: cell["title"] for cell in sorted(cells, key=lambda cell: cell["title"])}
@@ -90,7 +90,7 @@ def grid_of(records: RecordSet) -> Grid | None:
 
 
 def serial_rows(grid: Grid, records: RecordSet, name: str) -> dict[str, Measured]:
-    """By task, the speedups of one of the rows that have no workers."""
+    """Returns the speedup on each task of the serial variant `name`, such as the control."""
     speedups = {}
     for task, serial in grid.serial_speeds.items():
         if speedup := Estimates(records).of(f"{GRID_STUDY}.speedup", serial.subject.removesuffix("serial") + name):
@@ -135,7 +135,7 @@ def grid_caveats(grid: Grid, records: RecordSet) -> list[Table]:
 
 
 def unlike_rounds(machines: Sequence[RecordSet]) -> list[Paragraph]:
-    """A warning if these runs' grids do not have the same work."""
+    """Returns a warning if the machines timed a task with different numbers of steps in a round."""
     lengths: dict[str, set[int]] = {}
     for records in machines:
         for cell in (name for name in records.runs if is_in_grid(name) and name.endswith("-serial")):
@@ -146,7 +146,7 @@ def unlike_rounds(machines: Sequence[RecordSet]) -> list[Paragraph]:
 
 
 def grid_table(grid: Grid, name: str, title: str, with_serial: bool = True) -> Table:
-    """A page that already gives the serial run's steps/s omits that row."""
+    """Returns the table of speedups by mode and task. `with_serial` adds a row with the serial run's steps/s."""
     tasks = list(grid.serial_speeds)
     serial = Row(("serial, in steps/s", *(whole(speed.value) for speed in grid.serial_speeds.values())))
     rows = [serial] if with_serial else []

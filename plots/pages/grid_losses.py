@@ -1,4 +1,4 @@
-"""The losses of every task and mode in the quick profile's grid."""
+"""The overheads that keep each speedup of the quick profile below the ideal."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def loss_estimates(records: RecordSet, speedup: Measured) -> ByComparison:
 
 
 def main_loss(records: RecordSet, speedup: Measured) -> str:
-    """The name of the largest loss of a study's standard speedup, or '' unless its pairs agree on one."""
+    """Returns the name of a speedup's largest overhead, or '' if the pairs of timings disagree about it."""
     estimates = loss_estimates(records, speedup)
     if not agreed_loss(records, estimates):
         return ""
@@ -49,7 +49,7 @@ def main_loss(records: RecordSet, speedup: Measured) -> str:
 
 
 def largest_losses(records: RecordSet, speedup: Measured) -> str:
-    """The largest losses of a study's standard speedup with their sizes, or '' if its records have none."""
+    """Returns a text with a speedup's largest overheads and their sizes, or '' if its records have none."""
     estimates = loss_estimates(records, speedup)
     if not has_losses(estimates):
         return ""
@@ -90,7 +90,7 @@ def _cells(grid: Grid, records: RecordSet) -> _Cells:
 
 
 def grid_loss_figure(grid: Grid, records: RecordSet) -> Figure | None:
-    """None for records without `accounting`."""
+    """Draws the overheads of each task and mode. Returns None if the records have no `accounting`."""
     limits = amdahl_limits(grid, records)
     panels: dict[str, dict[str, ByComparison]] = {}
     for (task, mode), cell in _cells(grid, records).items():

@@ -19,7 +19,7 @@ from plots.pages.standard.figures import DASHES, MARKERS, draw_curve, interval_w
 from plots.render.blocks import Figure
 
 _MOST_PANELS_ACROSS = 3
-_SPREAD = 0.14  # of the points at one number of workers, as a share of that number
+_SPREAD = 0.14  # how far points with equal workers are spread sideways, as a share of the worker count
 Looks = dict[str, dict[str, Any]]
 
 
@@ -48,7 +48,8 @@ def _legend_lines(looks: Looks) -> list[Line2D]:
 
 def machines_figure(workloads: Sequence[Workload]) -> Figure:
     names = dict.fromkeys(name for workload in workloads for name in workload.machine_names)
-    colours = OTHER_COLOURS if len(names) <= len(OTHER_COLOURS) else plt.get_cmap("turbo", len(names))(range(len(names)))
+    are_few = len(names) <= len(OTHER_COLOURS)
+    colours = OTHER_COLOURS if are_few else plt.get_cmap("turbo", len(names))(range(len(names)))
     machines: Looks = {name: {"color": colour} for name, colour in zip(names, colours, strict=False)}
     modes: Looks = {}
     mode_names = dict.fromkeys(curve.label or curve.mode for workload in workloads for _, curve in workload.curves)

@@ -17,7 +17,7 @@ from plots.render.text import literal
 from prl.measuring.estimates import FEWEST
 from prl.modes import MODES
 
-_Curve = dict[int, Measured]  # by the number of workers, with the learner of a pipeline that fits the cores
+_Curve = dict[int, Measured]  # speedups by the number of workers, which includes a pipeline's learner
 _PREFIX = f"{GRID_STUDY}.{CURVE_GROUP}-"
 _AUTO = "auto"
 _METHOD = (
@@ -69,7 +69,7 @@ def _problem(records: RecordSet) -> str:
 
 
 def curve_answer(records: RecordSet) -> list[Paragraph]:
-    """The best count of the synchronous modes, which need no more steps for their speed."""
+    """Names the best number of workers. Only synchronous modes count, since the others may need more steps to learn."""
     curves = _curves(records)
     counts = {row.label: best_count(curves.get(row.label, {})) for row in MODES if not row.form.overlaps}
     if not any(counts.values()):

@@ -1,4 +1,4 @@
-"""A table's cells that hold figures. Each keeps its value and its format, and every export writes those its own way.
+"""A table's cells that hold numbers. Each keeps its value and its format, and every export writes those its own way.
 
 They are strings too, with the text that a page shows, because earlier releases offered cells as strings.
 """
@@ -45,7 +45,7 @@ class Bounds(str):
 
 
 class WithBounds(str):
-    """A figure that is followed by its interval."""
+    """A number that is followed by its interval."""
 
     figure: str
     bounds: str
@@ -59,7 +59,7 @@ def number_cell(value: float, form: Format) -> Number:
 
 
 def unreached_cell(estimate: Estimate) -> str:
-    """What stands in the place of the figure if at least half of the seeds missed the target, and otherwise ''."""
+    """Returns the text that replaces the number if at least half of the seeds missed the target, and otherwise ''."""
     unreached = getattr(estimate, "unreached", ())
     if "subject" in unreached:
         return NOT_REACHED
@@ -67,7 +67,7 @@ def unreached_cell(estimate: Estimate) -> str:
 
 
 def bounds_cell(estimate: Estimate, low: Format, high: Format, is_known: bool = True) -> Bounds:
-    """An interval that is not known still shows that its estimate failed a check."""
+    """Returns the cell of an estimate's interval. It marks a failed check even if the interval is unknown."""
     if is_known and not unreached_cell(estimate):
         cell = Bounds(f"[{low.digits(estimate.low)}, {high.digits(estimate.high)}]{high.unit}{estimate.caveat}")
         cell.ends = (number_cell(estimate.low, low), number_cell(estimate.high, high))
@@ -80,10 +80,10 @@ def bounds_cell(estimate: Estimate, low: Format, high: Format, is_known: bool = 
 
 
 def inline(figure: str, bounds: str) -> str:
-    """A figure and its interval in one cell, for a table's `with_intervals`."""
+    """A number and its interval in one cell, for a table's `with_intervals`."""
     if bounds == NOTHING:
         return figure
-    # The interval ends with the unit of both.
+    # The unit is written once, after the interval.
     unit = figure.form.unit if isinstance(figure, Number) and f"]{figure.form.unit}" in bounds else ""
     cell = WithBounds(f"{figure.removesuffix(unit)} {bounds}")
     cell.figure = figure

@@ -40,7 +40,7 @@ def _parts(table: Table, column: int, cell: str | Verdict) -> tuple[str | Verdic
 
 
 def _header(table: Table) -> list[str]:
-    """A name that is taken gets the number of its column."""
+    """Returns the CSV header. A repeated heading gets its column's number appended."""
     header: list[str] = []
     for column, name in enumerate(table.columns):
         names = [name]

@@ -1,4 +1,4 @@
-"""A table's footnote on intervals of another confidence than 95 %, which in a cell would read like an efficiency."""
+"""Moves confidence levels other than 95 % into a footnote, since in a cell they would read like an efficiency."""
 
 from __future__ import annotations
 

@@ -28,7 +28,7 @@ def _text(cell: str | Verdict) -> str:
 
 
 def _widths(columns: list[list[str]], numeric: frozenset[int]) -> list[int]:
-    """Each column starts with its heading. Headings wrap first, and then the widest columns."""
+    """Returns the widths of columns whose first entries are headings. Headings wrap first, then the widest columns."""
     widths = [max(map(len, column)) for column in columns]
     room = _PAGE_WIDTH - _COLUMN_GAP * len(columns)
     whole_cells = []

@@ -46,7 +46,10 @@ def _link_share(subject: Record, baseline: Record, workers: int) -> float:
 
 @measures(TIME_SHARE)
 def predicted_share(subject: Record, baseline: Record) -> float:
-    """It follows from the subject's settings and counts and from the serial run's times. A barrier has no formula."""
+    """Predicts the share of the workers' time that a trial's cause takes.
+
+    It uses the parallel run's settings and counts, and the serial run's times. A barrier has no formula.
+    """
     configuration = subject["configuration"]
     workers = int(configuration["workers"])
     if "link" in subject:

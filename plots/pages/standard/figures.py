@@ -29,7 +29,7 @@ from plots.render.blocks import Figure
 from plots.render.text import literal, plain
 from prl.records import is_unseeded
 
-# The two lengths have no common factor, so that pairs repeat late.
+# The numbers of markers and dashes have no common factor, so every combination occurs before one repeats.
 MARKERS = "osD^vPX<>pd*h"
 DASHES = ("solid", "dashed", "dotted")
 _REFERENCE: dict[str, Any] = {"color": GREY, "linewidth": 1, "linestyle": "dashed"}
@@ -57,7 +57,7 @@ def _name(group: Group, what: str) -> str:
 
 
 def _with_caveats(title: str, group: Group, table: str, cells: Sequence[Cell]) -> str:
-    """A label with the marks that these cells have in the figure's table, in words."""
+    """Appends to a title the caveats, such as 'emulated', that these configurations have in `table`."""
     letters = {letter for cell in cells for letter in marks(group, table, cell)}
     words = [word for letter, word in _CAVEATS.items() if letter in letters]
     if table == "speedup":
@@ -94,7 +94,7 @@ def draw_curve(axes: Axes, curve: Curve, estimates: Mapping[int, Measured], shif
 
 
 def workers_axis(axes: Axes, curves: Sequence[Curve]) -> list[int]:
-    """Returns the numbers of workers that it marks."""
+    """Makes the horizontal axis a logarithmic one of workers, and returns the counts at its ticks."""
     counts = sorted({curves[0].baseline_workers, *(point.workers for curve in curves for point in curve.points)})
     axes.set_xscale("log", base=2)
     axes.set_xticks(counts, map(str, counts))
@@ -309,7 +309,7 @@ def learning_curves(
     timed: bool,
     colours: Mapping[str, str] | None = None,
 ) -> list[Figure]:
-    """`runs` and `colours`: by title. Up to seven curves of one quantity and environment share a panel."""
+    """`runs` and `colours` are keyed by title. Up to seven curves of one quantity and environment share a panel."""
     alike: dict[tuple[str, str], list[str]] = {}
     for title, seeds in runs.items():
         if key := next((key for key in _CURVE_KEYS if all(_points(run, key) for run in seeds)), ""):

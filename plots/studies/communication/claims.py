@@ -39,7 +39,7 @@ def _evidence(experiment: Experiment, pair: Record, rules: Rules, comparison: st
 
 
 def _if_waiting_agrees(transfer: Verdict, with_waiting: Verdict) -> Verdict:
-    """Asynchrony moves time between transfers and waiting, so transfers alone neither confirm nor refute it."""
+    """Asynchrony moves time between transfers and waiting, so a verdict cannot rest on the transfer time alone."""
     if transfer.kind not in (Kind.CONFIRMED, Kind.REFUTED):
         return transfer
     verdict = transfer

@@ -20,12 +20,12 @@ GIGABIT = 1.25e8  # in bytes
 
 @dataclass(frozen=True)
 class Cost:
-    """Of a codec at one length, in seconds and bytes of one member's vector."""
+    """The seconds and bytes that a codec needs for one worker's gradient of a given length."""
 
     encode_seconds: float
     decode_seconds: float
     encoded_bytes: float
-    decoded_once: bool = False  # the sum, by PowerSGD; others decode every member's vector
+    decoded_once: bool = False  # PowerSGD decodes only the sum, and other codecs decode every worker's gradient
 
     def computing_seconds(self, workers: int) -> float:
         return self.encode_seconds + (1 if self.decoded_once else workers) * self.decode_seconds
@@ -46,7 +46,7 @@ def crossover_bytes_per_second(plain_bytes: float, cost: Cost, workers: int) -> 
 
 
 class Costs:
-    """What the codecs were measured to cost, by launch."""
+    """The measured costs of the codecs in each run of their benchmark."""
 
     def __init__(self, records: RecordSet):
         self._rules = Rules(records, "communication")
@@ -60,7 +60,7 @@ class Costs:
         return [Cost(**record["codecs"][codec][str(floats)], decoded_once=once) for record in records]
 
     def typical(self, codec: str, floats: int) -> Cost:
-        """Medians over launches."""
+        """Returns a codec's median cost over the runs."""
         costs = self.of(codec, floats)
         encode, decode = (
             float(np.median([getattr(c, key) for c in costs])) for key in ("encode_seconds", "decode_seconds")

@@ -1,4 +1,4 @@
-"""The study's figures. Each function gives none without its runs."""
+"""The study's figures. Each function returns an empty list if its runs are missing."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def seconds_figure(results: Results) -> list[Block]:
         serial = projected_seconds(results, task, regime, serial=True)
         parallel = projected_seconds(results, task, regime)
         measured = results.curve("seconds", task, regime)
-        # All three rest on the same seeds, so one set of intervals stands for them all.
+        # All three lines rest on the same seeds, so one set of intervals stands for them all.
         lines = [
             replace(line_through("serial run with the same batch, projected", BLACK, serial, "s-"), band=None),
             line_through("workers with a core each, projected", TURQUOISE, parallel, ".--", bars=True),

@@ -19,7 +19,7 @@ REGIMES = {"native": "native steps", "blocking": "blocking steps"}
 
 @dataclass(frozen=True)
 class Check:
-    """A projection beside whole runs with the same seeds."""
+    """Compares projected seconds with those of whole runs that have the same seeds."""
 
     task: str
     regime: str
@@ -34,7 +34,10 @@ class Check:
 
 
 def projected_seconds(results: Results, task: str, regime: str, serial: bool = False) -> dict[int, Measured]:
-    """The seconds by workers, with the steps' intervals. With `serial`, one thread steps all their environments."""
+    """Returns the projected seconds by worker count, with intervals from those of the steps to the target.
+
+    With `serial`, one thread steps the environments of all workers.
+    """
     collecting = results.of("collecting", task, f"round-{regime}")
     learning = results.of("learning", task, f"round-{regime}")
     if not collecting or not learning:

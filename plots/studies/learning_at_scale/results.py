@@ -14,7 +14,7 @@ from plots.records import Record, RecordSet
 from plots.studies.whole_training.quantities import steps_to_target, target_of
 from prl.records import held_from
 
-# The setting from which the batch and the lag grow.
+# The baseline setting of the sweeps over the batch size and the policy lag.
 BASE = "batch-16"
 
 
@@ -51,7 +51,7 @@ class Results:
         return [name for name in names if self.runs(task, name)]
 
     def sweep(self, task: str, family: str) -> dict[int, str]:
-        """The settings FAMILY-N that have runs, by N."""
+        """Maps each number N to the setting FAMILY-N, such as lag-4, if that setting has runs."""
         matches = (re.fullmatch(rf"{family}-(\d+)", setting) for setting in self.settings(task))
         return {int(match[1]): match[0] for match in matches if match}
 

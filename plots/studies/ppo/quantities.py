@@ -56,7 +56,7 @@ def share_growth(many: Record, few: Record, doublings: int) -> float:
 
 @measures(SECONDS)
 def loss_seconds(parallel: Record, serial: Record, workers: int) -> float:
-    """T_W - T_1 / W. The serial run's rounds may be shorter, so its seconds are taken for as many steps."""
+    """Returns the seconds by which a round exceeds ideal scaling: T_W - T_1 / W, both for the same number of steps."""
     speedup = rate(parallel) / rate(serial)
     return round_seconds(parallel) * (1 - speedup / workers)
 

@@ -50,7 +50,7 @@ def _steps_text(records: RecordSet, regime: str) -> str:
 
 
 def _speed_verdict(figure: Comparison | None, timing: Timing) -> Cells:
-    """A figure may have been judged at native cost, although its table shows emulated steps."""
+    """Returns a speedup's verdict cells. It may have been judged at native cost, though its table is emulated."""
     if figure is None:
         return verdict_cells(not_judged("this is the baseline"))
     if figure.design and figure.verdict.kind is Kind.NOT_COMPARABLE and timing.regime == "wait":
@@ -61,7 +61,7 @@ def _speed_verdict(figure: Comparison | None, timing: Timing) -> Cells:
 
 
 def speedup_answer(timing: Timing, workers: int, reported: float) -> str:
-    """prl's steps sleep for another time, so its speedup does not compare and is left out."""
+    """Compares the reported speedup with PyTorch's. prl is left out, because its emulated steps sleep longer."""
     text = f"The PPO document gives a speedup of {reported:.1f} with {workers} workers"
     if gain := sound(timing.speedup(f"torch-ray-{workers}")):
         return f"{text}; here, with {_STEPS[timing.regime]}, its design in PyTorch reaches {inline_cell(gain)}."

@@ -1,6 +1,6 @@
-"""The document's speedups and communication beside its design run here and ours.
+"""Compares the PPO document's speedups and communication with prl and with its 'design', its program in PyTorch.
 
-Only its design gets a verdict: its speedups at native cost, with a core for each worker, and its shares of a round.
+Only the design gets a verdict: its speedups at native cost, with a core for each worker, and its shares of a round.
 Every page takes those verdicts from here.
 """
 
@@ -23,7 +23,7 @@ from prl.statistics import Estimate
 
 @dataclass(frozen=True)
 class Comparison:
-    """One figure of the document. An estimate is None where its runs are missing."""
+    """A reported number, beside those measured here. An estimate is None where its runs are missing."""
 
     table: str
     label: str
@@ -35,7 +35,7 @@ class Comparison:
     link: Estimate | None
     verdict: Verdict
     put: Estimate | None = None  # the design, with its weights sent through Ray's object store
-    cell: str = ""  # of the design, without its regime
+    cell: str = ""  # the name of the design's configuration, without the kind of step cost
 
 
 # The records of the first two releases have no runs of the document's design.
@@ -49,7 +49,7 @@ def has_design(records: RecordSet) -> bool:
 
 
 def out_of_reach(timing: Timing, cell: str, baseline: str, needed: float) -> Verdict | None:
-    """The verdict on a speedup that the baseline's share of learning does not allow here."""
+    """Returns 'not comparable' if Amdahl's law rules out the `needed` speedup on this machine, and otherwise None."""
     limit = amdahl_limit(timing, timing.workers(cell), baseline)
     speedup = timing.speedup(cell)
     if speedup is None or max(limit, speedup.low) >= needed:
@@ -88,7 +88,7 @@ def speedups(experiment: Experiment, documents: Documents, records: RecordSet) -
 
 
 def transfers(experiment: Experiment, documents: Documents, records: RecordSet, as_share: bool) -> list[Comparison]:
-    """Milliseconds or shares of a round: the document's two rows, then their sum."""
+    """Compares the transfers of weights, of trajectories and of both, in milliseconds or as shares of a round."""
     workers, tolerance = judged_workers(experiment.parameters, records), experiment.parameters["tolerance"]
     timing, found = Timing(records, shown_regime(records, workers)), []
     cell = f"torch-ray-{workers}"
@@ -142,7 +142,7 @@ def bounds_table(experiment: Experiment, documents: Documents, records: RecordSe
 
 
 def judged_figures(experiment: Experiment, documents: Documents, records: RecordSet) -> list[Row]:
-    """The design's figures, for the table of all figures."""
+    """Returns the PyTorch program's results as rows for the summary of all verdicts."""
     rows = []
     for what, figures, show, digits, cells in (
         ("speedup", speedups(experiment, documents, records), number, 2, estimate_cells),

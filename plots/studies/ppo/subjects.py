@@ -19,7 +19,7 @@ _COLUMNS_OF_TRANSFERS = ("weights ms", "trajectories ms", "n", "verdict")
 
 @dataclass(frozen=True)
 class Subject:
-    """`cell` and `baseline` are full names."""
+    """A configuration of a document's program. The names `cell` and `baseline` include the study's prefix."""
 
     label: str
     cell: str
@@ -56,7 +56,7 @@ def _row(records: RecordSet, subject: Subject) -> Row:
 
 
 def subject_table(identity: str, title: str, records: RecordSet, subjects: Iterable[Subject]) -> Table:
-    """Folders of earlier releases have none of these cells, and get no rows."""
+    """Returns the table of these programs. It has no rows for results of releases that could not run them."""
     rows = tuple(_row(records, subject) for subject in subjects if records.cell(subject.cell))
     columns = (*_COLUMNS, *_COLUMNS_OF_TRANSFERS)
     title += "; n counts launches, of which a speedup uses only those that have a pair"

@@ -43,7 +43,7 @@ def training_seconds_to_target(record: Record) -> float:
 
 
 def _training_seconds_at(record: Record, point: Record) -> float:
-    """A point without a time of its own is placed by the run's mean speed."""
+    """Returns the training seconds at a point of the curve. A missing time is estimated from the run's mean speed."""
     return float(point.get("seconds", point["steps"] / record["steps_per_second"]))
 
 

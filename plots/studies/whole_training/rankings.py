@@ -20,7 +20,7 @@ _WHOLE_TRAINING = "whole_training"
 
 @dataclass(frozen=True)
 class Ranking:
-    """Configurations are named in full."""
+    """The speedups of the parallel modes on one workload. Names of configurations include the study's prefix."""
 
     workload: str
     description: str  # the workload with its setting
@@ -30,9 +30,9 @@ class Ranking:
     labels: dict[str, str]  # by configuration, the simplest mode first; each begins with its number of workers
     against: str = "serial"
     speedups: dict[str, Measured] = field(default_factory=dict)
-    chosen: str = ""  # the one with the highest speedup among those that nobody beats
-    fastest: tuple[str, ...] = ()  # all that nobody beats, the chosen one first; none unless the baseline is beaten
-    simplest: str = ""  # the one of those to use
+    chosen: str = ""  # the configuration with the highest speedup among those that no other beats
+    fastest: tuple[str, ...] = ()  # the unbeaten configurations, `chosen` first; empty if none beats the baseline
+    simplest: str = ""  # the simplest configuration in `fastest`, which is the one to recommend
 
     @property
     def whole_training(self) -> bool:
@@ -56,7 +56,7 @@ def stated_entries(kind: str) -> list[dict[str, Any]]:
 
 
 def stated_modes(records: RecordSet, ways: list[dict[str, Any]]) -> Iterator[tuple[str, str, dict[str, Any]]]:
-    """Each way's configuration and label, for every worker count that was measured."""
+    """Returns each mode's configuration and label, for every worker count that was measured."""
     counts = sorted({int(end) for name in records.runs if (end := name.rpartition("-")[2]).isdigit()} - {1})
     for entry in ways:
         for workers in counts if "{workers}" in entry["cell"] else [0]:
@@ -64,7 +64,7 @@ def stated_modes(records: RecordSet, ways: list[dict[str, Any]]) -> Iterator[tup
 
 
 def minibatch_text(records: RecordSet, cell: str) -> str:
-    """Words to append to a setting; empty where the records name no minibatch."""
+    """Returns words such as ' with minibatches of 64', or '' if the records name no minibatch size."""
     for record in records.runs.get(cell, {}).values():
         if minibatch := record.get("configuration", {}).get("hyperparameters", {}).get("minibatch"):
             return f" with minibatches of {literal(minibatch)}"
@@ -104,7 +104,7 @@ def short_timing(records: RecordSet, stated: dict[str, Any]) -> Ranking:
 
 
 def whole_trainings(records: RecordSet) -> list[Ranking]:
-    """The worker counts are the plan's, since they depend on the machine that ran it."""
+    """Ranks the modes of each whole training. Worker counts come from the plan, since they depend on the machine."""
     parameters = study_named(_WHOLE_TRAINING).experiment("whole_training.speedup").parameters
     rankings = []
     for group, workload in parameters["workloads"].items():

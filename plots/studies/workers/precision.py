@@ -29,7 +29,10 @@ def control_sentence(records: RecordSet) -> str:
 
 
 def by_placements(records: RecordSet, measured: Measured) -> dict[str, tuple[float, Estimate]]:
-    """The share of the pairs and their ratio for each placement of the subject's cores. Empty if there is one."""
+    """Splits a speedup's pairs of timings by the placement of the parallel run's cores.
+
+    Returns each placement's share of the pairs and its speedup, or nothing if all had the same placement.
+    """
     looks = {
         (cell, replicate): record["cores"]
         for cell, runs in records.runs.items()
