@@ -171,7 +171,8 @@ class Program:
     def await_condition(self, condition: Callable[[], bool], what: str) -> None:
         patience = Patience(PATIENCE_SECONDS)
         while not condition():
-            assert self.process.poll() is None, f"prl ended before it could {what}: {self.errors()}"
+            status = self.process.poll()
+            assert status is None, f"prl ended with status {status} before it could {what}: {self.errors()!r}"
             assert patience.lasts(), f"prl did not {what} in time: {self.errors()}"
             time.sleep(0.02)
 
