@@ -35,8 +35,8 @@ def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:
                 passages.append(Line("it first holds the target", SALMON, first, returns[first], "o"))
         title = textwrap.fill(way["label"], 28)
         panels.append(Panel(lines + passages, threshold, title=title, xlim=(0, longest), **settings))
-    title = "Emulated blocking steps, without intervals"
-    caption = "Single seeds of V-trace on CartPole-v1 with two workers. "
+    title = "Single seeds with emulated steps, without intervals"
+    caption = "V-trace on CartPole-v1 with two workers and emulated blocking steps. "
     caption += "All runs take the same number of steps, so a shorter line is a faster run."
     return lines_figure("three-ways", title, panels, caption, "Return over seconds for each way to parallelise.")
 

@@ -103,7 +103,8 @@ def test_figures_leave_out_runs_with_more_busy_workers_than_cores(material, monk
     def points(axes, word):
         return [len(line.get_xdata()) for line in axes.lines if word in line.get_label()]
 
-    assert (points(shares[0], "MPI"), points(shares[-1], "MPI")) == ([1, 1], [4, 4])
+    # Only blocking steps get curves. The first panel has two workers, with two points for each kind of step.
+    assert [points(axes, "MPI") for axes in shares] == [[1] * 6, [4, 4]]
     assert shares[0].get_ylim() == shares[-1].get_ylim() and "emulated" in shares[-1].get_title("left")
     assert points(curves[0], "4 ranks") == [0] and points(curves[1], "4 ranks")[0] > 0
 
