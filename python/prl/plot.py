@@ -21,11 +21,12 @@ from prl.records import Record, load_record, read_json
 
 # Okabe and Ito (2008), which stay distinct with every common colour blindness.
 COLOURS = ("#0072b2", "#e69f00", "#009e73", "#d55e00", "#cc79a7", "#56b4e9", "#000000")
+# Collecting and learning have the same colours as in the reports, where no parallel mode has them.
 _ACTIVITIES = {
-    "collect": "#56b4e9",
-    "learn": "#e69f00",
+    "collect": "#5b6b86",
+    "learn": "#d4b483",
     "transfer": "#000000",
-    "evaluate": "#009e73",
+    "evaluate": "#4fcfc4",
     "wait": "#eceff2",
 }
 # The colours of the phases of prl diagnose.
@@ -93,7 +94,7 @@ def _timeline(path: Path, trace: Record) -> Timeline:
     return timeline
 
 
-def _draw_timeline(axes: Axes, path: Path, timeline: Timeline, until: float | None) -> None:
+def _draw_timeline(axes: Axes, title: str, timeline: Timeline, until: float | None) -> None:
     for row, activities in enumerate(timeline.values()):
         for activity, spans in activities.items():
             shown = [span for span in spans if until is None or span[0] < 1e3 * until]
@@ -101,7 +102,7 @@ def _draw_timeline(axes: Axes, path: Path, timeline: Timeline, until: float | No
     axes.set_yticks(range(len(timeline)), list(timeline))
     axes.invert_yaxis()
     axes.set_xlim(0, until and 1e3 * until)
-    axes.set_title(str(path), loc="left")
+    axes.set_title(title, loc="left")
     axes.set_xlabel("milliseconds")
 
 
@@ -113,6 +114,7 @@ def main(words: list[str]) -> int:
     )
     parser.add_argument("--x", choices=("steps", "seconds"), default="steps", help="axis of learning curves [steps]")
     parser.add_argument("--until", type=float, metavar="SECONDS", help="draw only the start of timelines")
+    parser.add_argument("--title", action="append", metavar="TEXT", help="give one for each trace [its file name]")
     options = parser.parse_args(words)
     if (form := options.output.suffix[1:].lower()) not in ("png", "svg", "pdf"):
         raise Error(f"--output {options.output} must end in .png, .svg or .pdf")
@@ -122,14 +124,17 @@ def main(words: list[str]) -> int:
     traces = {path: document for path in options.files if "traceEvents" in (document := read_json(path))}
     records = {path: load_record(path) for path in options.files if path not in traces}
     timelines = {path: _timeline(path, trace) for path, trace in traces.items()}
+    titles = options.title or [str(path) for path in traces]
+    if len(titles) != len(traces):
+        raise Error(f"give one --title for each trace: {len(traces)} instead of {len(titles)}")
     heights = [3.6] * bool(records) + [0.9 + 0.3 * len(timeline) for timeline in timelines.values()]
     with matplotlib.rc_context(STYLE):
         figure = Figure((8, sum(heights) + 0.4 * bool(traces)), layout="constrained")
         panels = list(figure.subplots(len(heights), 1, squeeze=False, height_ratios=heights).flat)
         if records:
             _draw_curves(panels.pop(0), records, options.x)
-        for axes, (path, timeline) in zip(panels, timelines.items(), strict=True):
-            _draw_timeline(axes, path, timeline, options.until)
+        for axes, title, timeline in zip(panels, titles, timelines.values(), strict=True):
+            _draw_timeline(axes, title, timeline, options.until)
         if traces:
             used = {name for timeline in timelines.values() for track in timeline.values() for name in track}
             keys = [Patch(color=colour, label=name) for name, colour in (_ACTIVITIES | _PHASES).items() if name in used]

@@ -107,6 +107,15 @@ def test_plot_draws_records_and_traces_under_their_names(tmp_path):
     expect_usage_error(run(["plot", "p.svg"], tmp_path), "p.svg")
 
 
+def test_plot_takes_one_title_for_each_trace(tmp_path):
+    train(tmp_path, "--env CartPole-v1 --rounds 1 --trace t.json")
+    words = ["plot", "t.json", "--output", "p.svg", "--title", "my schedule"]
+    assert run(words, tmp_path).status == 0
+    drawn = (tmp_path / "p.svg").read_text()
+    assert "my schedule" in drawn and "t.json" not in drawn
+    expect_usage_error(run([*words, "--title", "another"], tmp_path), "--title")
+
+
 def test_plot_draws_a_stored_record_whose_curve_is_a_table(tmp_path):
     stored = ROOT / "results/reference/pong/pong.json"
     assert "rows" in read_json(stored)["curve"]
