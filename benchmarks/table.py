@@ -67,7 +67,7 @@ def _row_with_speedup(result: dict[str, Any], widest_name: int) -> tuple[str, ..
 
 _HEADER = (
     ("", "", "", "", "", "", "", "share of", "time com-", "", ""),
-    ("benchmark", "time", "speedup", "95 % interval", "efficiency", "spread", "rate", "the limit", "municating", "largest loss", ""),
+    ("benchmark", "time", "speedup", "95 % interval", "efficiency", "spread", "rate", "the limit", "municating", "main overhead", ""),
 )
 _ALWAYS_SHOWN = ("time", "rate")
 

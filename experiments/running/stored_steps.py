@@ -1,4 +1,4 @@
-"""The stored study of how many steps each row of the grid needs to reach its task's target (docs/reproducing.md).
+"""The stored study of how many steps each row of the grid needs to reach its task's target.
 
 Steps depend on what a mode learns, and not on where it runs, so all rows with one serial equivalent share an entry of
 stored_steps.json. The entry's key is its whole command, so changed settings find no entry and are not ranked.

@@ -100,7 +100,7 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         headline.append(Paragraph(Link("The method, and the modes that learn differently", page)))
         answer = stopwatch.after_headline(answer)
     if answer:
-        evidence = Link("Every mode's interval, communication and losses, with limits and amendments", "grid")
+        evidence = Link("Every mode's interval, communication and overheads, with limits and amendments", "grid")
         answer.append(Paragraph(evidence))
     return [
         Heading(1, TITLE),

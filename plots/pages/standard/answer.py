@@ -116,9 +116,9 @@ def _time_sentences(group: Group) -> Iterator[str]:
         losses = losses_in(cell.estimates)
         size = f"{number(losses.sizes[losses.largest], 2)} of an ideal speedup of {losses.ideal}"
         if losses.speedup < losses.ideal:
-            largest = f"losses from an ideal speedup of {losses.ideal} were {largest_losses(cell)}"
+            largest = f"overheads against an ideal speedup of {losses.ideal} were {largest_losses(cell)}"
             if cell.has_clear_loss:
-                largest = f"loss was {largest_loss_words(cell)}, which cost {size}"
+                largest = f"overhead was {largest_loss_words(cell)}, which cost {size}"
             caveat = ", in a single timing" if cell.estimates["speedup"].n == 1 else ""
             yield f"With {titles([cell])}, the largest {largest}{caveat}."
             return

@@ -19,9 +19,9 @@ from prl.records import return_key
 
 _CLEAR_REVERSAL = 1.05
 METHOD = (
-    "A command's speed is taken between its first and its last report. It includes the program's evaluations, unless "
-    "the program reports seconds without them. Its start-up is the time until the first report, less the time of that "
-    "report's steps at this speed. Memory is sampled, and shared pages count once."
+    "A command's speed is taken between its first and its last log line. It includes the program's evaluations, unless "
+    "the program logs seconds without them. Its start-up is the time until the first line, less the time of that "
+    "line's steps at this speed. Memory is sampled, and shared pages count once."
 )
 
 

@@ -181,7 +181,7 @@ class Group:
         if any(cell.lacks_unit for cell in cells):
             return "the unit of the steps is unknown (add `--steps-factor` or `--steps-tag`)"
         if self.timed and any(cell.is_partly_reported for cell in cells):
-            return "the reports cover too little of the runs (train for longer)"
+            return "the logs cover too little of the runs (train for longer)"
         return ""
 
     def winners(self, race: str) -> list[Fastest]:

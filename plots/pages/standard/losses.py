@@ -22,7 +22,7 @@ METHOD = (
     "have nothing to do. Under uneven work, they wait for a slower one. "
     "Transfer is the copying and sending of data, and "
     "synchronisation is the rest of the waiting. Slower work is what the same work takes beyond its time in the serial "
-    "run. Where the pairs do not agree on the largest loss, the two largest are given."
+    "run. Where the pairs do not agree on the largest overhead, the two largest are given."
 )
 
 
@@ -94,10 +94,10 @@ def loss_tables(group: Group) -> list[Table]:
     cells = group.with_losses
     if not cells:
         return []
-    title = f"The largest loss of each speedup over {baseline_words(group)}"
+    title = f"The largest overhead of each speedup over {baseline_words(group)}"
     (largest,) = group_table(group, "losses", title, cells, LARGEST_COLUMNS)
     data = data_table([fields_of(group, "losses", cell) | diagnosis(cell) for cell in cells])
-    title = "Each speedup and its losses, which add up to the ideal"
+    title = "Each speedup and its overheads, which add up to the ideal"
     if any("network" in cell.configuration for cell in cells):
         title += "; transfer includes the hand-over to the module"
     sizes = group_table(group, "loss_sizes", title, cells, SIZE_COLUMNS)

@@ -47,7 +47,7 @@ _WARNINGS = {
     "no return reported": "Some commands gave no usable returns, so only their speed is shown.",
     "unknown unit": "prl **does not know what some logs count**, so their speedups may be far off. {unit_advice}",
     "repeated counts": "In some rows **each count arrived once for each worker**. Is it their total, or one worker's?",
-    "partly reported": "Some **reports cover under a third of their run**. Either the training is too short beside its "
+    "partly reported": "Some **logs cover under a third of their run**. Either the training is too short beside its "
     "start-up, or it did not happen while they were logged.",
     "changing speed": "The **speed changed during some runs**, as it does after a warm-up, so let them run for longer. "
     "The table of remarks has the later speed.",
@@ -247,4 +247,4 @@ def communication_notes(group: Group) -> Iterator[str]:
     if any(entry.get("environment", "").startswith(("gym:", "py:")) for entry in settings):
         yield "What a worker exchanges with its own Python interpreter counts as collection time."
     if any("network" in entry and entry.get("device", "cpu") == "cpu" for entry in settings):
-        yield "The table omits the hand-over to a module's interpreter on the CPU. The losses count it as transfer."
+        yield "The table omits the hand-over to a module's interpreter on the CPU. The overheads count it as transfer."

@@ -49,7 +49,7 @@ MARKS = {
     "s": "other seeds than the baseline's, so that only the pairs can be compared",
     "x": "returns from training, which are not ranked against those from evaluation",
     "c": "counts of an unknown unit, which rank no row until `--steps-factor` or `--steps-tag` states it",
-    "p": "reports that cover under a third of the run, whose speed ranks no row",
+    "p": "log lines that cover under a third of the run, whose speed ranks no row",
     "f": "the fastest, or those that no rival beats",
 }
 _RACES = {"speedup": "fastest", "seconds_to_target": "soonest", "steps_to_target": "soonest"}
@@ -125,7 +125,7 @@ def marks(group: Group, table: str, cell: Cell) -> list[str]:
 
 
 def level_of(estimate: Estimate) -> str:
-    """The confidence of its interval, as '95 %' or 'rough'. It is empty for one that is missing or fails a check."""
+    """The interval's confidence, such as '95 %' or 'rough', or '' if it is missing or the estimate fails a check."""
     return "" if math.isnan(estimate.low) or faults_of(estimate) else estimate.caveat.strip(" ()") or "95 %"
 
 
@@ -136,7 +136,7 @@ def _reworded(cell: str, text: str) -> str:
 
 
 def clear_interval(cell: str) -> str:
-    """Where commas separate thousands, the word 'to' separates the ends of an interval."""
+    """Rewrites an interval such as [1,200, 1,500] as [1,200 to 1,500]."""
     is_unclear = isinstance(cell, Bounds | WithBounds) and re.search(r"\[.*\d,\d", cell)
     return _reworded(cell, cell.replace(", ", " to ", 1)) if is_unclear else cell
 
@@ -147,7 +147,7 @@ def with_clear_intervals(table: Table) -> Table:
 
 
 def _with_true_levels(table: Table) -> Table:
-    """A confidence that all intervals of a column share moves into its heading."""
+    """Moves a confidence level that all intervals of a column share into the column's heading."""
     headings = list(table.columns)
     rows = [list(row.cells) for row in table.rows]
     for index in range(len(headings)):
@@ -191,7 +191,7 @@ def _explanation(group: Group, table: str) -> str:
 
 
 def widening(declared: Sequence[Declaration]) -> str:
-    """Words for a title, if these comparisons' intervals are corrected."""
+    """A clause on these comparisons' Bonferroni correction for a table's title, or '' if they have none."""
     counts = " or ".join(map(str, sorted({entry.among for entry in declared} - {1})))
     return counts and f", whose interval has a Bonferroni correction for {counts} comparisons"
 
@@ -206,13 +206,13 @@ def size_columns(cells: Sequence[Cell]) -> list[Column]:
 
 
 def group_table(group: Group, name: str, title: str, cells: Sequence[Cell], columns: Sequence[Column]) -> list[Table]:
-    """None without rows. A column that no row fills is left out."""
+    """A list with the table of these configurations, or [] if there are none. Empty columns are left out."""
     if not cells:
         return []
     leading = size_columns(cells)
     filled = [(heading, text) for heading, text in (*leading, *columns) if any(text(cell) != NOTHING for cell in cells)]
     races = group.winners(_RACES[name]) if name in _RACES else []
-    # A group races for seconds if it is timed, and else for steps.
+    # A timed group is ranked by its seconds to the target, and any other by its steps.
     winners = {cell for race in races if name in ("speedup", race.speedup.quantity) for cell in unbeaten(race)}
     rows = []
     used = set()
@@ -239,7 +239,7 @@ def baseline_words(group: Group) -> str:
 
 
 def _with_baseline(group: Group, column: Column, unity: str) -> Column:
-    """A baseline's ratio to itself holds by definition, so it is no estimate."""
+    """The column with the text `unity` in each baseline's row, whose ratio to itself has no estimate."""
     heading, text = column
     baselines = {cell.name for cell in group.baselines if not cell.baseline}
     return heading, lambda cell: unity if cell.name in baselines else text(cell)
@@ -286,7 +286,7 @@ def evaluation_gap(cell: Cell) -> str:
 
 
 def target_tables(group: Group) -> list[Table]:
-    """Steps and seconds have a table each, since both intervals do not fit into one."""
+    """The tables of steps and of seconds to the target, which are separate because both intervals do not fit in one."""
     tables = []
     held = estimate_column("seeds that held it", "held_share", lambda share: whole(share.value * share.n))
     for unit in ("steps", "seconds"):
@@ -305,7 +305,7 @@ def target_tables(group: Group) -> list[Table]:
 
 def _return_source(cell: Cell) -> str:
     if _return_kind(cell) == "training":
-        return "the last report from training"
+        return "the last log line from training"
     if cell.record.get("final_evaluation"):
         return f"a final evaluation of {whole(cell.record['final_evaluation']['episodes'])} episodes"
     return "the last evaluation" if evaluation_steps(cell.record) else f"up to {LAST_EPISODES} last training episodes"

@@ -88,7 +88,7 @@ def _losses(mode: Record) -> list[str]:
     if not losses:
         return []
     sizes = ", ".join(f"{words} {losses['sizes'][loss]:z.2f}" for loss, words in LOSS_NAMES.items())
-    lines = [f"Losses from the ideal speedup of {losses['ideal_speedup']}: {sizes}."]
+    lines = [f"Overheads against the ideal speedup of {losses['ideal_speedup']}: {sizes}."]
     if losses.get("largest_is_clear"):
         lines.append(f"The largest loss is {CAUSE_NAMES[losses.get('cause', losses['largest'])]}.")
     return lines

@@ -63,7 +63,7 @@ def train_first_half(folder, draw, program=PRL):
 
 
 def resumes_exactly(configuration):
-    """As docs/clusters.md promises."""
+    """As docs/checkpoints.md promises."""
     in_python = ":" in configuration["environment"]
     return configuration["schedule"] != "free-running" and not in_python and not configuration["cut_stragglers"]
 
