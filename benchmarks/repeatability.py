@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from benchmarks.matrix_figure import Matrix, Speedup
-from plots.render.formats import interval
+from plots.render.formats import NOTHING, interval
 from prl.launcher import BenchmarkError
 from prl.statistics import Estimate
 
@@ -19,6 +19,13 @@ def _estimates(matrix: Matrix) -> dict[str, Estimate]:
     }
 
 
+def _text(speedup: Estimate) -> str:
+    bounds = interval(speedup)
+    if bounds == NOTHING:
+        bounds = "(too few repetitions for an interval)"
+    return f"{speedup.value:.2f} {bounds}"
+
+
 def comparison(first: Matrix, second: Matrix, cores: int) -> str:
     """Lines that count and name the cells that do not repeat or are too fast. Raises BenchmarkError."""
     before = _estimates(first)
@@ -28,7 +35,7 @@ def comparison(first: Matrix, second: Matrix, cores: int) -> str:
     apart = []
     above = []
     for name, (one, other) in pairs.items():
-        line = f"  {name}: {one.value:.2f} {interval(one)}, then {other.value:.2f} {interval(other)}"
+        line = f"  {name}: {_text(one)}, then {_text(other)}"
         if abs(other.value / one.value - 1) > _TOLERANCE:
             apart.append(line)
         if one.low > cores or other.low > cores:

@@ -142,3 +142,7 @@ def test_an_iteration_that_averages_asynchronous_rounds_has_the_steps_of_one(row
     document, _ = run_program(matching(rows, "^dqn/round/(serial/workers:1|threads_server_free/workers:2)$"), 1, 1e-6)
     serial, asynchronous = (result["steps/s"] * result["real_time"] for result in document["benchmarks"])
     assert asynchronous == pytest.approx(serial)
+
+
+def test_a_comparison_says_why_a_speedup_has_no_interval():
+    assert "repetitions" in comparison(matrix_of([15], [15]), matrix_of([15], [25]), 2)
