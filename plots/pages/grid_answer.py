@@ -1,11 +1,14 @@
-"""The grid's section of a report. What stored steps predict stands on no page, and goes only to the released files."""
+"""The report's section on the grid, which times the same parallel modes on four tasks.
+
+Speedups that are predicted from stored steps to a target go only into the exported files.
+"""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
 from experiments.freeze import amendment_entries
-from experiments.planning.quick import GRID_STUDY
+from experiments.planning.quick import GRID_STUDY, STOPWATCH_STUDY, is_quick
 from plots.estimates.measured import Measured
 from plots.estimates.to_target import Ranking, ranking_of
 from plots.pages.grid import BASIC_MODES, Grid, controls_table, grid_caveats, grid_of, grid_table, grids_figure
@@ -36,7 +39,7 @@ def _rankings(grid: Grid, records: RecordSet) -> dict[str, Ranking]:
 
 
 def target_estimates(records: RecordSet) -> list[Measured]:
-    """The estimates that rest on stored steps, for estimates.json."""
+    """The estimates that are predicted from stored steps to a target, for estimates.json."""
     grid = grid_of(records)
     estimates = []
     for ranking in _rankings(grid, records).values() if grid else ():
@@ -67,7 +70,7 @@ def answer_blocks(records: RecordSet, brief: bool = False) -> list[Block]:
 
 
 def screen_blocks(records: RecordSet) -> list[Block]:
-    """The same for a terminal, which has no room for intervals, notes or the communication of the variants."""
+    """The terminal's form of answer_blocks(), without intervals, notes or the communication of the modes' variants."""
     records = records.as_measured(GRID_STUDY)
     grid = grid_of(records)
     if grid is None:
@@ -111,13 +114,16 @@ def _target_table(grid: Grid, records: RecordSet) -> Table:
 
 
 def grid_appendix(grid: Grid, records: RecordSet) -> list[Block]:
-    """The grid's amendments, and the table that only its files have."""
+    """The grid's amendments, and the table of predicted speedups, which is saved but not shown.
+
+    A quick run with the stopwatch was planned after all those amendments, so none of them was chosen with its data.
+    """
+    files = FilesOnly("", (_target_table(grid, records),))
+    if is_quick(records.plan) and any(name.startswith(f"{STOPWATCH_STUDY}.") for name in records.plan["cells"]):
+        return [files]
     entries = [entry for entry in amendment_entries() if f"{GRID_STUDY}.grid" in entry.get("of", ())]
     changes = Bullets(tuple(f"{entry['earlier']} {entry['reason']}" for entry in entries))
-    return [
-        Details("Amendments: what was changed in the grid after data was seen", (changes,)),
-        FilesOnly("", (_target_table(grid, records),)),
-    ]
+    return [Details("Amendments: what was changed in the grid after data was seen", (changes,)), files]
 
 
 def grid_page(records: RecordSet) -> list[Block]:

@@ -1,4 +1,4 @@
-"""The grid's answer: one table of measured speedups, and the notes that say what it cannot show."""
+"""The table of measured speedups by parallel mode and task (the grid), and the notes on its limits."""
 
 from __future__ import annotations
 
@@ -23,13 +23,13 @@ def _configuration(records: RecordSet, cell: str) -> Record:
 
 
 def _label(grid: Grid, mode: str) -> str:
-    applies = {"s": mode in _STALE_MODES, "o": grid.is_oversubscribed(mode)}
-    marks = ", ".join(letter for letter in applies if applies[letter])
+    applies = {"stale": mode in _STALE_MODES, "o": grid.is_oversubscribed(mode)}
+    marks = ", ".join(mark for mark in applies if applies[mark])
     return f"{grid.name(mode)} ({marks})" if marks else grid.name(mode)
 
 
 def _mean_speed(records: RecordSet, cell: str) -> float:
-    """The mean is geometric, as a speedup's is, so that a row's speed is the serial one times its speedup."""
+    """The mean steps/s. It is geometric like a speedup, so that it equals the serial speed times the speedup."""
     return geometric_mean(run["steps_per_second"] for run in records.runs[cell].values())
 
 
@@ -97,7 +97,7 @@ def _marks(grid: Grid, records: RecordSet) -> list[Block]:
     if any(map(grid.is_oversubscribed, grid.speedups)):
         sentences.append("(o) The mode has more busy threads than there are cores.")
     if _STALE_MODES & grid.speedups.keys():
-        sentences.append("(s) The workers act with stale weights, so a training may need more steps.")
+        sentences.append("(stale) The workers act with older weights, so a training may need more steps.")
     if GPU in grid.speedups:
         sentences.append("In the GPU's row, threads collect on the CPU and the learner is on the GPU.")
     if any(_has_smaller_batches(records, speedup) for speedup in grid.speedups.get("asynchronous", {}).values()):

@@ -1,4 +1,4 @@
-"""The grid's short answer, and its tables of convergence and communication."""
+"""The summary of the grid of parallel modes and tasks, and its tables of convergence and communication."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def _runs(records: RecordSet, cell: str) -> list[Record]:
 
 
 def _outcome(records: RecordSet, speedup: Measured, run: Record) -> str:
-    """All launches of a task have the same seed, so a run compares with any serial one."""
+    """Says which serial run has this run's final parameters, if any. All runs of a task have the same seed."""
     if "parameters_digest" not in run:
         return "not recorded"
     for row, outcome in _SAME_AS.items():
@@ -45,7 +45,7 @@ def _outcomes(grid: Grid, records: RecordSet, mode: str) -> list[str]:
 
 
 def convergence_table(grid: Grid, records: RecordSet) -> Table:
-    """Modes with the same outcome share a row. A mode whose runs disagree stands in several rows."""
+    """Groups the modes by whether they learn what the serial run does. A mode whose runs disagree has several rows."""
     modes_of_runs: dict[str, list[str]] = {}
     for mode in grid.modes:
         for outcome in _outcomes(grid, records, mode) or [NOT_RUN]:
@@ -58,8 +58,12 @@ def convergence_table(grid: Grid, records: RecordSet) -> Table:
     return Table("final_parameters", title, ("modes", "final parameters", "runs"), tuple(rows), frozenset({2}))
 
 
+def _runs_with_traffic(records: RecordSet, speedup: Measured) -> list[Record]:
+    return [run for run in _runs(records, speedup.subject) if "communication" in run]
+
+
 def _traffic(records: RecordSet, speedup: Measured | None) -> str:
-    runs = [run for run in _runs(records, speedup.subject) if "communication" in run] if speedup else []
+    runs = _runs_with_traffic(records, speedup) if speedup else []
     if not runs:
         return NOTHING
     size = median(map(QUANTITIES["step_bytes"], runs))
@@ -77,11 +81,28 @@ def communication_table(grid: Grid, records: RecordSet, modes: Iterable[str]) ->
     return figures_table("transfers", title, ("mode", *map(literal, tasks)), rows)
 
 
+def largest_transfer_sentence(grid: Grid, records: RecordSet) -> str:
+    """Names the mode and task with the largest share of time in transfers, or is '' if no run recorded any."""
+    shares = []
+    for mode, by_task in grid.speedups.items():
+        for task, speedup in by_task.items():
+            if runs := _runs_with_traffic(records, speedup):
+                shares.append((median(map(QUANTITIES["transfer_share"], runs)), mode, task))
+    if not shares:
+        return ""
+    share, mode, task = max(shares)
+    return f"In the report, communication reaches {percent(share)} with {grid.name(mode)} ({literal(task)})."
+
+
 def _span(grid: Grid, modes: Iterable[str]) -> str:
-    """The lowest and the highest speedup of these modes with their tasks, or '' if none is sound."""
-    speedups = [found for mode in modes for found in grid.speedups.get(mode, {}).items()]
-    ranked = sorted((speedup.value, task) for task, speedup in speedups if not speedup.faults)
-    ends = dict.fromkeys(f"{value:.2f} ({literal(task)})" for value, task in ranked[:1] + ranked[-1:])
+    """The lowest and the highest speedup of these modes, each with its mode and task, or '' if all failed a check."""
+    ranked = []
+    for mode in modes:
+        for task, speedup in grid.speedups.get(mode, {}).items():
+            if not speedup.faults:
+                ranked.append((speedup.value, f"{grid.name(mode)} on {literal(task)}"))
+    ranked.sort()
+    ends = dict.fromkeys(f"{value:.2f} ({row})" for value, row in ranked[:1] + ranked[-1:])
     return " to ".join(ends)
 
 

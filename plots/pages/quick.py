@@ -1,4 +1,4 @@
-"""The quick profile's page: the headline, the PPO report's tables, the grid, and whether the run reproduced."""
+"""The quick profile's page: a whole training, the PPO document's tables, speedups by mode, and the digest check."""
 
 from __future__ import annotations
 
@@ -28,16 +28,18 @@ from plots.pages.settings import machine_blocks
 from plots.pages.stale import stale_text
 from plots.pages.standard.groups import load_warning
 from plots.records import RecordSet, load_records
-from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Row, Table, all_blocks
+from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Listing, Paragraph, Row, Table, all_blocks
 from plots.render.formats import milliseconds
 from plots.render.text import literal
+from plots.studies.ppo.learning_figures import curves_over_steps
+from plots.studies.ppo.timing_figures import speedup_figure
 from plots.verdicts.material import Material
 from prl.modes import with_usual_spelling
 
 TITLE = "Parallel reinforcement learning: the quick profile"
 REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "intel-xeon-avx-512-2-cores.tar.xz"
 _STUDIES = (TABLES_STUDY, GRID_STUDY, STOPWATCH_STUDY)
-_PARTS = {"wait": "the PPO report's timings", "learning": "the convergence table"}
+_PARTS = {"wait": "the PPO document's timings", "learning": "the convergence table"}
 _METHOD = (
     "Each row was timed in turns with the serial run. Square brackets hold 95 % intervals, unless they are marked as "
     "less certain for lack of timings. The manual's page `docs/reproducing.md` explains the method."
@@ -49,7 +51,7 @@ _GRID = (
     "All-reduce threads take a network each where there are two, so they exchange far less than processes do. A "
     "pipeline with one fewer worker leaves a core to its learner."
 )
-# The title of each table, and the column of timings that the reference has too.
+# The title of each table, and the column that is shown for the reference machine too.
 _PPO_TABLES = {
     "speedup": ("Training speed of PPO on Pendulum-v1, with emulated steps", "speedup, prl"),
     "convergence": ("Convergence of PPO on Pendulum-v1: five evaluations in a row must reach the return", ""),
@@ -60,7 +62,7 @@ _PPO_TABLES = {
 
 class _QuickMaterial(Material):
     def _is_measurable(self, estimate: Measured) -> bool:
-        """This profile shortens the rounds of few ranks, so their share of transfers does not compare with others'."""
+        """False for a growth of the communication share between runs that this profile gives different lengths."""
         if estimate.comparison != f"{TABLES_STUDY}.share_growth":
             return True
         return not differ_in_length(*(self.records.runs[cell] for cell in estimate.cells))
@@ -75,7 +77,7 @@ class _QuickMaterial(Material):
 
 
 def quick_material(folder: Path) -> Material:
-    """A quick run's material, which has no claims, since the profile has too few runs to judge them."""
+    """The inputs of a quick run's report. They have no claims, since the profile has too few runs to judge them."""
     records = load_records(folder)
     missing = {cell: literal(reason) for cell, reason in records.missing.items()}
     final = FinalRecords(**vars(replace(records, missing=missing)))
@@ -90,7 +92,7 @@ def _machine(records: RecordSet) -> str:
 
 
 def rows_left_out(records: RecordSet) -> dict[str, str]:
-    """Why each row has no runs. Most machines lack a GPU, which the headline's table says by itself."""
+    """Why each configuration has no runs, unless it only lacks a GPU, which the first table already shows."""
     return {name: reason for name, reason in records.missing.items() if reason != NO_GPU}
 
 
@@ -109,7 +111,7 @@ def _left_out(records: RecordSet) -> list[Block]:
 
 
 def _figures_only(table: Table) -> Table:
-    """The reference's intervals belong to another run's estimates, and its own report has them."""
+    """The table without its intervals, which the reference run's own report has."""
     rows = [replace(row, cells=tuple(getattr(cell, "figure", cell) for cell in row.cells)) for row in table.rows]
     return replace(table, rows=tuple(rows))
 
@@ -143,7 +145,7 @@ def _grid_blocks(records: RecordSet, reference: RecordSet | None) -> list[Block]
 
 
 def _beside(table: Table, reference: Table, heading: str) -> Table:
-    """The table with the reference's column of this heading after its last one."""
+    """Appends the column `heading` of the reference machine's table to the table."""
     source = reference.columns.index(heading)
     rows = []
     for row, theirs in zip(table.rows, reference.rows, strict=True):
@@ -159,9 +161,21 @@ def _ppo_tables(material: Material) -> dict[str, Table]:
     }
 
 
+def _ppo_figures(material: Material) -> dict[str, Figure | None]:
+    """The learning curves and the emulated scaling, by the table that each of them follows."""
+    records = material.records
+    if not records.calibration:
+        return {}
+    return {
+        "convergence": curves_over_steps(material.experiments["D4.convergence"], records, material.documents),
+        "scaling": speedup_figure(material.documents, records),
+    }
+
+
 def _ppo_blocks(material: Material, reference: Material | None) -> list[Block]:
     ours = _ppo_tables(material)
     theirs = _ppo_tables(reference) if reference else {}
+    figures = _ppo_figures(material)
     tables: list[Block] = []
     for name, (title, timings) in _PPO_TABLES.items():
         table = replace(ours[name], title=title)
@@ -169,17 +183,21 @@ def _ppo_blocks(material: Material, reference: Material | None) -> list[Block]:
             table = _beside(table, _figures_only(theirs[name]), timings)
         tables.append(Heading(3, f"{name.capitalize()}, reported and measured"))
         tables += without_empty_rows([speedups_first(table)]) or [Paragraph("This table was not measured.")]
+        if figure := figures.get(name):
+            tables.append(figure)
     if not any(isinstance(block, Table) for block in tables):
-        return [Paragraph("The PPO report's tables were not measured.")]
+        return [Paragraph("The PPO document's tables were not measured.")]
     cost = milliseconds(material.records.calibration["step_cost_seconds"], 2)
     text = (
-        "The columns marked 'reported' are from a report on PPO that used PyTorch and Ray. In prl's timings, every "
+        "The columns marked 'reported' are from a document on PPO with PyTorch and Ray. In prl's timings, every "
         f"environment step sleeps for {cost} ms. That emulates the reported speed of one process, and lets many "
         "workers run on few cores. Parallel PPO has worker processes, and distributed PPO has MPI ranks. In prl, "
         "the workers of both choose their own actions and learn the same, so their rows of the convergence table show "
         "the same runs. A round is one training iteration."
     )
-    return [Heading(2, "The PPO report's tables"), Paragraph(text), *tables]
+    if reference:
+        text += f" The columns marked 'reference' are prl's stored results from {_machine(reference.records)}."
+    return [Heading(2, "The PPO document's tables"), Paragraph(text), *tables]
 
 
 def _check_blocks(check: DigestCheck) -> list[Block]:
@@ -237,7 +255,7 @@ def results_of(material: Material) -> _Results:
 
 
 def result_blocks(material: Material) -> list[Block]:
-    """The page without its check of the digests, and with its folds opened."""
+    """The page without its check of the digests, and with its collapsed sections expanded."""
     return list(all_blocks(results_of(material).page()))
 
 

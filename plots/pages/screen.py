@@ -1,6 +1,6 @@
-"""What a profile's report prints: the stopwatch's answer and tables, and then the PPO report's if there is room.
+"""What a profile's report prints: the times of whole trainings, and the PPO document's tables if they fit.
 
-Records without the stopwatch, such as those of earlier releases, print the grid's three tables in its place.
+Records without the study `stopwatch`, such as those of earlier releases, print the grid's three tables instead.
 """
 
 from __future__ import annotations
@@ -8,16 +8,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from experiments.planning.quick import TABLES_STUDY, is_quick
+from experiments.planning.quick import GRID_STUDY, TABLES_STUDY, is_quick
 from plots.pages import stopwatch
+from plots.pages.grid import grid_of
 from plots.pages.grid_answer import screen_blocks
+from plots.pages.grid_summary import largest_transfer_sentence
 from plots.pages.headline import THREE_TABLES, answered_tables_of
 from plots.pages.not_run import without_empty_rows
+from plots.records import RecordSet
 from plots.render.blocks import Block, Paragraph
 from plots.render.terminal import blocks_for_terminal
 from plots.verdicts.material import Material
 
-# `make reproduce` adds two lines of its own, and may print 80.
+# The output is limited to 80 lines, of which `make reproduce` prints two itself.
 _LINES = 78
 _ONLY_ON_THE_PAGE = ("steps/s,", "ms,", "final return,", "verdict", "reason")
 
@@ -27,19 +30,29 @@ def _reported_blocks(material: Material) -> list[Block]:
     for answered in answered_tables_of(material, TABLES_STUDY):
         if answered.heading in THREE_TABLES:
             title = answered.table.title.replace("Training speed", answered.heading)
-            table = replace(answered.table.without(*_ONLY_ON_THE_PAGE), title=f"PPO report: {title}")
-            blocks += without_empty_rows([table]) or [Paragraph(f"PPO report: {answered.heading} was not measured.")]
+            table = replace(answered.table.without(*_ONLY_ON_THE_PAGE), title=f"PPO document: {title}")
+            blocks += without_empty_rows([table]) or [Paragraph(f"PPO document: {answered.heading} was not measured.")]
     return blocks
 
 
+def _largest_transfer(records: RecordSet) -> list[Block]:
+    """The headline's modes hardly communicate, so one sentence names the mode of the grid that communicates most."""
+    records = records.as_measured(GRID_STUDY)
+    grid = grid_of(records)
+    sentence = largest_transfer_sentence(grid, records) if grid else ""
+    return [Paragraph(sentence)] if sentence else []
+
+
 def screen_text(material: Material, closing: Sequence[str]) -> str:
-    """The `closing` paragraphs are always printed."""
+    """The report's text for a terminal. The `closing` paragraphs are printed even if space is short."""
     records = material.records
     headline = stopwatch.screen_blocks(stopwatch.timed_trainings(records))
     if is_quick(records.plan):
+        if headline:
+            headline += _largest_transfer(records)
         headline = [*stopwatch.missing_headline(records), *headline]
     own = blocks_for_terminal(headline or screen_blocks(records))
     text = "\n\n".join([own, blocks_for_terminal(_reported_blocks(material)), *closing])
     if len(text.splitlines()) <= _LINES:
         return text
-    return "\n\n".join([own, "The PPO report's tables are on the page.", *closing])
+    return "\n\n".join([own, "The PPO document's tables are on the page.", *closing])

@@ -26,7 +26,6 @@ from experiments.running import expected_digests
 from experiments.running.execution import Execution
 from experiments.running.freshness import read_json
 from plots import report
-from plots.pages.quick import REFERENCE
 from plots.records import load_records
 
 STUDY = study_named("stopwatch")
@@ -132,9 +131,9 @@ def test_without_mujoco_the_quick_run_says_what_to_install_and_plans_the_rest(mo
 
 
 def printed_by_a_quick_run(folder, monkeypatch, headline_plan):
-    """Redraws the stored quick run, with this plan of the headline's group added to it."""
+    """Redraws a quick run that has no headline, with this plan of the headline's group added to it."""
     monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
-    with report.unpacked(REFERENCE) as stored:
+    with report.unpacked(ROOT / "tests/released/5e01ed61/quick.tar.xz") as stored:
         records = shutil.copytree(stored, folder / "records", dirs_exist_ok=True)
     plan = read_json(records / "plan.json", "plan")
     plan["runs"] += headline_plan["runs"]

@@ -404,7 +404,7 @@ def test_a_run_without_any_result_does_not_pass():
 
 
 def test_a_stored_grid_alone_has_its_amendments_and_figures_that_fit_a_phone(tmp_path):
-    with report.unpacked(REFERENCE) as records:
+    with report.unpacked(ROOT / "tests/released/5e01ed61/quick.tar.xz") as records:
         assert reference.main(["--records", str(records), "--output", str(tmp_path / "records"), "--only=workers"]) == 0
     report.write_report(tmp_path, tmp_path)
     page = (tmp_path / "report.md").read_text()

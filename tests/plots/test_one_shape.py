@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 from matplotlib.figure import Figure
+from program import ROOT
 
 from plots import report
 from plots.figures.compact_svg import compact_svg
@@ -13,7 +14,7 @@ from plots.figures.interval_figure import Dot, dots_figure
 from plots.pages import quick
 from plots.pages.grid import GPU, csv_label, grid_of
 from plots.pages.grid_answer import answer_blocks
-from plots.pages.grid_summary import communication_table, convergence_table, short_answer
+from plots.pages.grid_summary import communication_table, convergence_table, largest_transfer_sentence, short_answer
 from plots.pages.screen import screen_text
 from plots.pages.study import build_page
 from plots.readme import REFERENCE
@@ -25,11 +26,13 @@ from prl.modes import FIVE_MODES
 from prl.statistics import Estimate
 
 THREE_TABLES = ["Speedup", "Convergence", "Communication"]
+# A quick run without the headline prints the grid's tables in its place.
+WITHOUT_HEADLINE = ROOT / "tests/released/5e01ed61/quick.tar.xz"
 
 
 @pytest.fixture(scope="module")
 def material():
-    return quick.quick_material(quick.REFERENCE)
+    return quick.quick_material(WITHOUT_HEADLINE)
 
 
 def without_runs(material, words):
@@ -40,11 +43,11 @@ def without_runs(material, words):
 
 def test_a_passing_quick_run_prints_80_lines_of_100_columns_and_fails_no_check(tmp_path, monkeypatch):
     monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
-    printed = report.write_report(quick.REFERENCE, tmp_path).replace(str(tmp_path), "results/quick")
+    printed = report.write_report(WITHOUT_HEADLINE, tmp_path).replace(str(tmp_path), "results/quick")
     lines = printed.splitlines()
     # `make reproduce` adds two lines.
     assert len(lines) <= 78 and max(map(len, lines)) <= 100
-    assert re.findall(rf"^(?:PPO report: )?({'|'.join(THREE_TABLES)})\b", printed, re.MULTILINE) == 2 * THREE_TABLES
+    assert re.findall(rf"^(?:PPO document: )?({'|'.join(THREE_TABLES)})\b", printed, re.MULTILINE) == 2 * THREE_TABLES
     assert lines[-1].startswith("Passed")
     assert "Failed checks" not in (tmp_path / "report.md").read_text()
 
@@ -73,7 +76,7 @@ def test_a_measured_gpu_keeps_its_place_and_its_label_in_csv_files(material):
 
 def test_a_table_that_was_not_measured_is_one_line(material):
     printed = screen_text(without_runs(material, "learning."), [])
-    (paragraph,) = [text for text in printed.split("\n\n") if text.startswith("PPO report: Convergence")]
+    (paragraph,) = [text for text in printed.split("\n\n") if text.startswith("PPO document: Convergence")]
     assert "\n" not in paragraph and "not measured" in paragraph
     assert "not measured" in screen_text(without_runs(material, "grid_"), []).splitlines()[0]
 
@@ -87,6 +90,22 @@ def test_one_run_with_other_parameters_is_counted_and_withdraws_the_answers_clai
     for records, is_same in ((material.records, True), (changed, False)):
         (different,) = [row for row in convergence_table(grid, records).rows if row.cells[1].startswith("different")]
         assert ("MPI" not in different.cells[0]) == ("MPI" in short_answer(grid, records).items[-1]) == is_same
+
+
+def test_the_answer_names_the_mode_of_its_highest_speedup(material):
+    grid = grid_of(material.records)
+    task, speedup = next(iter(grid.speedups["mpi-all-reduce"].items()))
+    grid = replace(grid, speedups=grid.speedups | {"mpi-all-reduce": {task: replace(speedup, value=1.99)}})
+    highest = short_answer(grid, material.records).items[1].partition("1.99")[2]
+    assert grid.name("mpi-all-reduce") in highest and task in highest
+
+
+def test_the_largest_share_of_communication_is_that_of_the_table(material):
+    grid = grid_of(material.records)
+    rows = [row.cells for row in communication_table(grid, material.records, grid.modes).rows if row.measured]
+    share, mode = max((float(cell.split()[0]), mode) for mode, *cells in rows for cell in cells)
+    sentence = largest_transfer_sentence(grid, material.records)
+    assert mode in sentence and float(re.search(r"[\d.]+", sentence)[0]) == share
 
 
 def test_a_wide_window_gets_the_panels_side_by_side():

@@ -131,7 +131,7 @@ def test_every_interval_on_every_page_is_a_row_of_the_estimates(redrawn, formatt
 def test_the_default_report_prints_the_three_tables_twice_in_80_lines_of_100_columns(redrawn):
     printed = (redrawn / "printed.txt").read_text()
     assert len(printed.splitlines()) <= 80 and max(map(len, printed.splitlines())) <= 100
-    assert re.findall(r"^(?:PPO report: )?(Speedup|Convergence|Communication)\b", printed, re.MULTILINE) == 2 * [
+    assert re.findall(r"^(?:PPO document: )?(Speedup|Convergence|Communication)\b", printed, re.MULTILINE) == 2 * [
         "Speedup",
         "Convergence",
         "Communication",
