@@ -246,7 +246,7 @@ $(packages): tools/system_packages.sh
 	@touch $@
 
 .venv/requirements-ray.stamp: requirements-ray.txt tools/python_environment.sh | .venv/requirements.stamp $(libtorch)
-	@tools/python_environment.sh .venv $< $(setup_log) "Ray, for the PPO report's own program (about 80 MB)" && touch $@ \
+	@tools/python_environment.sh .venv $< $(setup_log) "Ray, for the PPO document's own program (about 80 MB)" && touch $@ \
 	  || echo "setup: going on without Ray; the rows that need it will read 'not run'" >&2
 
 .venv/requirements-lint.stamp: tools/requirements-lint.txt tools/python_environment.sh | .venv/requirements.stamp
