@@ -94,7 +94,7 @@ def test_a_row_of_the_grid_has_stored_steps_until_its_settings_change(tmp_path, 
     stored = json.loads(stored_steps.FILE.read_text()) | {"trainings": {stored_steps._training_of(cell): entry}}
     monkeypatch.setattr(stored_steps, "FILE", tmp_path / "steps.json")
     stored_steps.FILE.write_text(json.dumps(stored))
-    stored_steps.add_stored_steps({"same": cell, "changed": changed})
+    stored_steps.add_stored_steps({cell["name"]: cell, cell["name"] + "-changed": changed})
     assert cell["stored_steps"] == entry and "stored_steps" not in changed
 
 
