@@ -19,7 +19,6 @@ from plots.pages.headline import answered_tables
 from plots.pages.parts import with_parts
 from plots.pages.quoted_figures import figures_without_estimate, linked_pages, with_current_figures
 from plots.pages.standard import whole_runs
-from plots.pages.standard.stopwatch import returns_figure
 from plots.render.blocks import Block
 from plots.render.markdown import render_markdown
 from plots.verdicts.amendments import Amendments, amendments_of
@@ -72,6 +71,7 @@ def document_parts(reference: Material) -> dict[str, str]:
 def front_page_parts() -> dict[str, str]:
     headline = front_page.first_training(_STOPWATCH)
     return {
+        "text: quick": f"```text\n{front_page.quick_output(quick.REFERENCE)}\n```\n",
         "short: stopwatch": part_text(whole_runs.table(headline), whole_runs.command(headline)),
         "short: libraries": part_text(front_page.libraries_table(COMPARE_SAMPLES)),
     }
@@ -89,14 +89,13 @@ def manual_pages() -> dict[Path, str]:
 
 def published_files(reference: Material, amendments: Amendments) -> dict[Path, str]:
     """The README, its figure and the manual's pages, as the stored results give them. Raises ValueError."""
-    quick_run = quick.quick_material(quick.REFERENCE)
     stored = {
         "docs/other-libraries.md": manual.library_speedups(COMPARE_SAMPLES),
         str(REFERENCE.relative_to(ROOT)): reference.estimates,
-        "docs/speed-limits.md": quick_run.estimates,
     }
     tally = part_text(tally_table(reference.claims, amendments))
-    stored[str(_STOPWATCH.relative_to(ROOT))] = gather(_STOPWATCH / "records").estimates
+    stopwatch = gather(_STOPWATCH / "records")
+    stored[str(_STOPWATCH.relative_to(ROOT))] = stopwatch.estimates
     parts: dict[str, str | None] = {**sample_parts(), **document_parts(reference), **front_page_parts(), _TALLY: tally}
     files = {}
     for page in (README, *sorted(ROOT.glob("docs/*.md"))):
@@ -105,7 +104,7 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
             raise ValueError(f"{page.name} links a figure to {missing[0]}, which does not exist")
     if loose := figures_without_estimate(files[README]):
         raise ValueError(f"README.md links these figures to no estimate: {', '.join(loose)}")
-    figure = returns_figure([front_page.first_training(_STOPWATCH)])
+    figure = front_page.seeds_figure(stopwatch)
     return files | {_FIGURE: figure.svg.decode()}
 
 

@@ -1,14 +1,23 @@
-"""The README's short tables, which are excerpts of the stored results."""
+"""The README's output, picture and tables, which are excerpts of the stored results."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
 
-from plots.pages import manual
+from experiments.planning.quick import STOPWATCH_STUDY
+from experiments.running.digest_check import check_digests
+from plots.figures.canvas import open_canvas
+from plots.figures.drawing import GREY, mode_colour
+from plots.pages import manual, quick
 from plots.pages.standard.groups import Group, groups_of
-from plots.render.blocks import Table
-from plots.verdicts.material import gather
+from plots.pages.standard.stopwatch import draw_median_return, use_logarithmic_seconds
+from plots.pages.stopwatch import screen_blocks, timed_trainings
+from plots.records import load_records
+from plots.records.archive import unpacked
+from plots.render.blocks import Figure, Table
+from plots.render.terminal import blocks_for_terminal
+from plots.verdicts.material import Material, gather
 
 _KNOWN_LIBRARIES = ("Stable-Baselines3", "CleanRL")
 _ONLY_IN_THE_REPORT = ("steps/s,", "ms,", "final return,", "verdict", "reason")
@@ -18,6 +27,40 @@ _TITLES = {
     "convergence": "Convergence: environment steps until the return stays above -200",
     "communication": "Communication: per cent of a training iteration of distributed PPO, with 8 workers",
 }
+_SEED_ROWS = ("serial", "all-reduce", "pipelined", "asynchronous", "Stable-Baselines3")
+
+
+def quick_output(packed_run: Path) -> str:
+    """The answer, the headline's table and the last line, as that quick run printed them. Raises ValueError."""
+    with unpacked(packed_run) as folder:
+        trainings = timed_trainings(load_records(folder))
+        if not trainings:
+            raise ValueError(f"{packed_run} has no runs of the headline: store a new run of the quick profile")
+        answer, table, _ = screen_blocks(trainings[:1])
+        opening = blocks_for_terminal([answer, table])
+        return f"{opening}\n...\n{quick.outcome(check_digests(folder))}"
+
+
+def seeds_figure(run: Material) -> Figure:
+    """The return on HalfCheetah over seconds, from the stopwatch's rows that have many seeds."""
+    stopwatch = run.records
+    oversubscribed = {estimate.subject for estimate in run.estimates if estimate.oversubscribed}
+    with open_canvas("stopwatch", (9.5, 3.8)) as canvas:
+        (axes,) = canvas.panels
+        for row in _SEED_ROWS:
+            cell = f"{STOPWATCH_STUDY}.cheetah_seeds-{row}"
+            seeds = stopwatch.runs[cell].values()
+            label = f"{row}, {len(seeds)} seeds"
+            if cell in oversubscribed:
+                label += " (more threads than cores)"
+            draw_median_return(axes, seeds, label, {"color": mode_colour(row)})
+        target = timed_trainings(stopwatch)[0].cells[0].target or 0
+        axes.axhline(target, color=GREY, linewidth=1, linestyle="dotted", label="target")
+        machine = f"{stopwatch.usable_cores} cores of {stopwatch.plan['machine']['cpu']}"
+        axes.set(xlabel=f"seconds from the launch, on {machine}", ylabel="median evaluation return")
+        use_logarithmic_seconds(axes)
+        canvas.legend()
+        return canvas.figure("", "The return on HalfCheetah over seconds")
 
 
 def first_training(stopwatch: Path) -> Group:

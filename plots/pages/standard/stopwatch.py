@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 import numpy as np
@@ -19,6 +19,7 @@ from plots.pages.standard.figures import cell_colours, line_looks
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
 from plots.pages.standard.tables import Column, estimate_column, held_seeds, whole_with_interval
+from plots.records import Record
 from plots.render.blocks import Block, Figure, MethodNotes, Row, Table
 from plots.render.formats import NOTHING, number, percent, whole, with_interval
 from plots.render.text import literal
@@ -26,7 +27,9 @@ from plots.render.text import literal
 _CURVE_POINTS = 200
 _TITLE_LETTERS = 36
 _SECONDS = ("launch_seconds", "run_seconds")
-_CAPTION_OF_SEEDS = "Each line is the median over the seeds, and ends when half of them have stopped."
+_CAPTION_OF_SEEDS = (
+    "Each line is the median over the seeds, and ends when half of them have stopped. Bands span the quartiles."
+)
 _CAPTION_OF_ONE_SEED = "Every line is the same seed. Modes with the same weights differ only in their seconds."
 _METHOD = (
     "The stopwatch runs from the launch to the end of the first of five evaluations in a row that reach the target. "
@@ -113,19 +116,32 @@ def _table(groups: Sequence[Group], part: str) -> list[Block]:
     ]
 
 
-def _draw_median(axes: Axes, cell: Cell, look: dict[str, Any]) -> None:
-    """A seed that has stopped keeps its last return, and the line ends when half of the seeds have stopped."""
-    curves = [(evaluation_times(run), evaluation_returns(run)) for run in cell.runs.values()]
+def draw_median_return(axes: Axes, runs: Iterable[Record], label: str, look: dict[str, Any]) -> None:
+    """Draws the seeds' median return over seconds, and shades the band between their quartiles.
+
+    A seed that has stopped keeps its last return, and the line ends when half of the seeds have stopped.
+    """
+    curves = [(evaluation_times(run), evaluation_returns(run)) for run in runs]
     start = float(np.median([times[0] for times, _ in curves]))
     end = float(np.median([times[-1] for times, _ in curves]))
     seconds = np.geomspace(start, end, _CURVE_POINTS)
-    returns = np.median([np.interp(seconds, times, values) for times, values in curves], axis=0)
-    axes.plot(seconds, returns, label=legend_label(_label(cell)), **look)
+    returns = [np.interp(seconds, times, values) for times, values in curves]
+    lower, median, upper = np.quantile(returns, (0.25, 0.5, 0.75), axis=0)
+    axes.plot(seconds, median, label=legend_label(label), **look)
+    if len({tuple(values) for _, values in curves}) > 1:
+        axes.fill_between(seconds, lower, upper, color=look["color"], alpha=0.12, linewidth=0)
+
+
+def use_logarithmic_seconds(axes: Axes) -> None:
+    axes.set_xscale("log")
+    axes.set_xlabel(f"{axes.get_xlabel()} (log scale)")
+    axes.xaxis.set_major_locator(LogLocator(subs=(1, 3)))
+    plain_ticks(axes.xaxis)
 
 
 def returns_figure(groups: Sequence[Group]) -> Figure:
     """A configuration has the same look in every panel."""
-    colours = {}
+    colours: dict[str, str] = {}
     for group in groups:
         of_cell = cell_colours(group)
         colours |= {cell.title: of_cell[cell.name] for cell in group.having(*_SECONDS)}
@@ -138,14 +154,12 @@ def returns_figure(groups: Sequence[Group]) -> Figure:
         for axes, group in zip(canvas.panels, groups, strict=False):
             cells = group.having(*_SECONDS)
             for cell in cells:
-                _draw_median(axes, cell, looks[cell.title])
+                draw_median_return(axes, cell.runs.values(), _label(cell), looks[cell.title])
             axes.axhline(cells[0].target or 0, color=GREY, linewidth=1, linestyle="dotted", label="target")
             axes.set(title=textwrap.fill(legend_label(group.title), _TITLE_LETTERS), ylabel="evaluation return")
             axes.set_xlabel(f"seconds from the launch, on {group.records.usable_cores} cores")
             if has_seeds:
-                axes.set_xscale("log")
-                axes.xaxis.set_major_locator(LogLocator(subs=(1, 3)))
-                plain_ticks(axes.xaxis)
+                use_logarithmic_seconds(axes)
             else:
                 axes.set_xlim(left=0)
         canvas.legend(columns=max(3, columns + 1))
