@@ -203,7 +203,7 @@ def _write_quick(folder: Path, output: Path, latex: bool) -> str:
         sentences.append(f"The page names {len(others)} more with other parameters.")
     sentences += check.remarks
     if unavailable := len(quick.rows_left_out(material.records).keys() & material.records.plan["unavailable"].keys()):
-        sentences.append(f"Not checked: {unavailable} of the rows, which could not run here.")
+        sentences.append(f"Not checked: {unavailable} of the rows, which are left out for the reasons above.")
     remarks = [textwrap.fill(plain(literal(text)), WIDTH) for text in sentences]
     closing = _printed(material, [blocks_for_terminal(results.warnings), "\n".join(remarks)], output, ["report"])
     return screen_text(material, [f"{closing}\n{quick.outcome(check)}"])

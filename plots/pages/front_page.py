@@ -45,7 +45,7 @@ def seeds_figure(run: Material) -> Figure:
     """The return on HalfCheetah over seconds, from the stopwatch's rows that have many seeds."""
     stopwatch = run.records
     oversubscribed = {estimate.subject for estimate in run.estimates if estimate.oversubscribed}
-    with open_canvas("stopwatch", (9.5, 3.8)) as canvas:
+    with open_canvas(STOPWATCH_STUDY, (9.5, 3.8)) as canvas:
         (axes,) = canvas.panels
         for row in _SEED_ROWS:
             cell = f"{STOPWATCH_STUDY}.cheetah_seeds-{row}"

@@ -28,11 +28,10 @@ from plots.pages.settings import machine_blocks
 from plots.pages.stale import stale_text
 from plots.pages.standard.groups import load_warning
 from plots.records import RecordSet, load_records
-from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Listing, Paragraph, Row, Table, all_blocks
+from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Row, Table, all_blocks
 from plots.render.formats import milliseconds
 from plots.render.text import literal
-from plots.studies.ppo.learning_figures import curves_over_steps
-from plots.studies.ppo.timing_figures import speedup_figure
+from plots.studies import own_function
 from plots.verdicts.material import Material
 from prl.modes import with_usual_spelling
 
@@ -99,9 +98,12 @@ def rows_left_out(records: RecordSet) -> dict[str, str]:
 def _left_out(records: RecordSet) -> list[Block]:
     rows = []
     timed = stopwatch.timed_trainings(records)
+    has_mpi_runs = any(records.plan["cells"][name]["collect"] == "mpi" for name in records.runs)
     for name, reason in rows_left_out(records).items():
         cell = records.plan["cells"][name]
-        part = "with MPI" if cell["collect"] == "mpi" else _PARTS.get(cell["group"], literal(cell["title"]))
+        part = _PARTS.get(cell["group"], literal(cell["title"]))
+        if cell["collect"] == "mpi" and not has_mpi_runs:
+            part = "with MPI"
         if cell.get("study") == STOPWATCH_STUDY and timed:
             part = literal(f"{cell['title']}: {name.partition('-')[2]}")
         if learns_on_gpu(cell):
@@ -161,21 +163,11 @@ def _ppo_tables(material: Material) -> dict[str, Table]:
     }
 
 
-def _ppo_figures(material: Material) -> dict[str, Figure | None]:
-    """The learning curves and the emulated scaling, by the table that each of them follows."""
-    records = material.records
-    if not records.calibration:
-        return {}
-    return {
-        "convergence": curves_over_steps(material.experiments["D4.convergence"], records, material.documents),
-        "scaling": speedup_figure(material.documents, records),
-    }
-
-
 def _ppo_blocks(material: Material, reference: Material | None) -> list[Block]:
     ours = _ppo_tables(material)
     theirs = _ppo_tables(reference) if reference else {}
-    figures = _ppo_figures(material)
+    draw = own_function(study_named(TABLES_STUDY), "table_figures")
+    figures = draw(material.experiments, material.documents, material.records)
     tables: list[Block] = []
     for name, (title, timings) in _PPO_TABLES.items():
         table = replace(ours[name], title=title)

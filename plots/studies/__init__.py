@@ -11,6 +11,7 @@ A module may define these functions. The rest of plots/ knows a study only throu
 
     opening_sentences(records), overview_section(records, figures), run_section(records), readme_tables(records)
     document_tables(experiments, documents, records), document_figures(experiments, documents, records)
+    table_figures(experiments, documents, records)
 """
 
 from __future__ import annotations

@@ -108,6 +108,12 @@ def test_the_largest_share_of_communication_is_that_of_the_table(material):
     assert mode in sentence and float(re.search(r"[\d.]+", sentence)[0]) == share
 
 
+@pytest.mark.parametrize(("missing", "blames_mpi"), [("grid_python", False), ("mpi", True)])
+def test_mpi_counts_as_left_out_only_if_none_of_its_rows_ran(material, missing, blames_mpi):
+    (table,) = quick._left_out(without_runs(material, missing).records)
+    assert any("MPI" in row.cells[0] for row in table.rows) == blames_mpi
+
+
 def test_a_wide_window_gets_the_panels_side_by_side():
     dots = [Dot("threads", Estimate(1.5, 1.4, 1.6, 5))]
     figure = dots_figure("dots", {("first", ""): dots, ("second", ""): dots}, "speedup", "", "")

@@ -8,7 +8,7 @@ from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.records import RecordSet
-from plots.render.blocks import Answer, Block, Caveat, Row
+from plots.render.blocks import Answer, Block, Caveat, Figure, Row
 from plots.studies.ppo import audit, bits, learning_figures, programs, settings, side_by_side, timing_figures
 from plots.studies.ppo import communication_tables as communication
 from plots.studies.ppo import convergence_tables as convergence
@@ -42,6 +42,18 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> li
         *settings.settings_blocks(records),
         *settings.calibration_blocks(records),
     ]
+
+
+def table_figures(
+    experiments: dict[str, Experiment], documents: Documents, records: RecordSet
+) -> dict[str, Figure | None]:
+    """The learning curves and the scaling, by the table that each of them follows on the quick page."""
+    if not records.calibration:
+        return {}
+    return {
+        "convergence": learning_figures.curves_over_steps(experiments["D4.convergence"], records, documents),
+        "scaling": timing_figures.speedup_figure(documents, records),
+    }
 
 
 def document_figures(experiments: dict[str, Experiment], documents: Documents, records: RecordSet) -> Iterator[Row]:
