@@ -41,6 +41,9 @@ def comparison(first: Matrix, second: Matrix, cores: int) -> str:
         if one.low > cores or other.low > cores:
             above.append(line)
     repeating = len(pairs) - len(apart)
-    lines = [f"{repeating} of {len(pairs)} speedups repeat within {100 * _TOLERANCE:.0f} %.", *apart]
-    lines += [f"{len(above)} have an interval that lies above the {cores} cores.", *above]
+    summary = f"{repeating} of {len(pairs)} speedups repeat within {100 * _TOLERANCE:.0f} %."
+    if apart:
+        summary += " These do not:"
+    lines = [summary, *apart]
+    lines += [f"Speedups clearly above {cores}, the number of cores: {len(above)}", *above]
     return "\n".join(lines)

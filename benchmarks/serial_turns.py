@@ -66,7 +66,7 @@ def time_in_turns(
     timed: dict[Benchmark, Document] = {}
     for group in _groups(rows):
         serial = group[0]
-        print(f"bench: {len(group) - 1} in turns with {short_name(serial.name)}", flush=True)
+        print(f"bench: timing rows in turns with {short_name(serial.name)}", flush=True)
         documents = _time_group(group, repeated([serial], repetitions, min_time_seconds), timeout_seconds)
         for row, document in documents.items():
             if row != serial:
