@@ -21,7 +21,7 @@ _TAKEN_AS_GIVEN = (
     *("headline_replicates", "warm", "control", "scaling", "target_return", "tuning_seeds", "only_with_gpu"),
     *("turn_rounds", "most_workers", "workers_divide"),
 )
-# These values are checked here, since a misspelt mode would otherwise just be dropped from the plan as unsupported.
+# A mode's options are checked here, since a misspelt mode would otherwise be dropped from the plan as unsupported.
 # Study files are also read where no program is built, so a test checks that they have all of `prl list`.
 _MODES = {
     "collect": ("serial", "threads", "processes", "mpi", "gpu"),

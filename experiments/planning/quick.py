@@ -28,7 +28,7 @@ CURVE_GROUP = "curve"
 # The grid has the first of these counts on every machine, and the curve has those that fit the cores.
 GRID_WORKERS = (2, 4, 8, 16, 32, 64)
 _GRID_GROUPS = "grid_"
-# These tables use emulated step costs everywhere, to be comparable with the document and the reference machine.
+# The PPO document's tables use emulated step costs on every machine, so that all results compare.
 _PPO_CELLS = (
     "wait.serial",
     "wait.processes-4",
@@ -39,7 +39,7 @@ _PPO_CELLS = (
     "learning.document-n1",
     "learning.document-n4",
 )
-# These configurations sleep nearly all of the time, so they can use their baseline's short training iterations.
+# Runs with few workers sleep nearly all of the time, so they can use their baseline's short training iterations.
 _SHORT_ROUNDS = ("wait.processes-4", "wait.mpi-2", "wait.mpi-4")
 _SHORT_ROUND = {"steps": "{short_cost_steps}", "steps-per-round": "{short_cost_round}"}
 _SHORT_SHARE = 0.25  # the duration of a shortened run, as a share of its usual one

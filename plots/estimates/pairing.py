@@ -28,7 +28,7 @@ def learn_the_same(first: Runs, second: Runs) -> bool:
 
 
 def split_pairs(pairs: Sequence[tuple[Record, Record]]) -> list[bool]:
-    """For each pair, whether its runs come from two calls of the suite, or another pair's run came between them."""
+    """Tells which pairs are split: their runs come from two calls of the suite, or have another run between them."""
     starts = [run.get("started_at", math.nan) for pair in pairs for run in pair]
     split = []
     for first, second in pairs:

@@ -18,10 +18,7 @@ from plots.render.blocks import Figure
 from plots.render.text import literal
 from prl.losses import LOSS_NAMES
 
-_CAPTION = (
-    "Each bar shows the measured speedup with its value, and then the overheads up to the ideal. "
-    "A bar passes the ideal where slower work is negative: the same work then took less time than in the serial run."
-)
+_PAST_THE_IDEAL = "A bar passes the ideal if the same work took less time than in the serial run."
 _SPEEDUP = "measured speedup"
 _MEANINGS = {
     "serial": "some threads have nothing to do",
@@ -93,8 +90,8 @@ def loss_figure(
 
     `setting` goes into the caption. `basis` stands in the drawing, and says whether the costs are emulated.
     """
-    opening = literal(f"Speedup over {baseline}, and where the rest of the time goes. {setting}".strip())
-    draw = partial(_draw_panels, name, panels, basis, f"{opening} {_CAPTION}")
+    opening = literal(f"Bars show the speedup over {baseline}, then the overheads up to the ideal. {setting}".strip())
+    draw = partial(_draw_panels, name, panels, basis, f"{opening} {_PAST_THE_IDEAL}")
     return for_both_widths(draw) if len(panels) > 1 else draw(False)
 
 

@@ -20,10 +20,8 @@ from plots.verdicts.evidence import Judged
 from plots.verdicts.material import Material
 
 TITLE = "Parallel reinforcement learning, measured"
-_LEGEND = (
-    "A close verdict is so narrow that another run may change it. A claim marked † depends on the machine. "
-    "One marked ‡ had its criterion amended, and has not been tested on unseen seeds since."
-)
+_LEGEND = "A close verdict is so narrow that another run may change it. A claim marked † depends on the machine."
+_UNTESTED = "One marked ‡ had its criterion amended, and has not been tested on unseen seeds since."
 
 
 def earlier_release(material: Material) -> list[Block]:
@@ -52,6 +50,11 @@ def claim_tables(material: Material, amendments: Amendments | None) -> list[Tabl
         table = Table(document, name, ("claim", "verdict", "reason"), tuple(rows.values()))
         tables.append(replace(table, rows=tuple(rows[claim.id] for claim in stated_claims(claims)), data=table))
     return tables
+
+
+def _with_legend(tables: list[Table]) -> list[Block]:
+    has_untested = any("‡" in str(row.cells[0]) for table in tables for row in table.rows)
+    return [Paragraph(f"{_LEGEND} {_UNTESTED}" if has_untested else _LEGEND), *tables]
 
 
 def _title(study: Study) -> str:
@@ -119,7 +122,6 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         *(block for hook in material.hooks("overview_section") for block in hook(records, figures)),
         Heading(2, "Claims"),
         FilesOnly("", (tally_table(material.claims, amendments),)),
-        Paragraph(_LEGEND),
-        *claim_tables(material, amendments),
+        *_with_legend(claim_tables(material, amendments)),
         *_evidence_blocks(material),
     ]

@@ -16,7 +16,7 @@ from plots.verdicts.rules import BESIDE
 
 # fair_verdict() gives these reasons to the evidence of a criterion that cannot refute its claim.
 _OUTCOMES = {"criterion met": Kind.CONFIRMED, "criterion missed": Kind.REFUTED}
-# These reasons stay in the verdict's own column.
+# Short reasons stay beside the verdict, instead of moving to the column of reasons.
 _MARKS = ("", NOTHING, BESIDE.reason, "oversubscribed", "control", *_OUTCOMES)
 _REASONS = {
     "n = ": "There are too few runs.",

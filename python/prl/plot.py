@@ -114,7 +114,7 @@ def main(words: list[str]) -> int:
     )
     parser.add_argument("--x", choices=("steps", "seconds"), default="steps", help="axis of learning curves [steps]")
     parser.add_argument("--until", type=float, metavar="SECONDS", help="draw only the start of timelines")
-    parser.add_argument("--title", action="append", metavar="TEXT", help="give one for each trace [its file name]")
+    parser.add_argument("--title", action="append", metavar="TEXT", help="title of each trace, in order [file name]")
     options = parser.parse_args(words)
     if (form := options.output.suffix[1:].lower()) not in ("png", "svg", "pdf"):
         raise Error(f"--output {options.output} must end in .png, .svg or .pdf")

@@ -1,13 +1,22 @@
 """The README's excerpt of a quick run, its picture, and the page that it sends the reader to."""
 
+from math import nan
+
 import pytest
 from matplotlib.figure import Figure
 from program import ROOT
 
 from experiments.freeze import amendment_entries
 from plots import report
-from plots.pages import front_page, quick
+from plots.estimates.checks import bound_faults
+from plots.pages import front_page, overview, quick
+from plots.pages.grid import grid_of
+from plots.pages.grid_summary import largest_transfer_sentence
 from plots.pages.standard import stopwatch
+from plots.records import load_records
+from plots.render.blocks import Row, Table
+from plots.render.text import Link
+from prl.statistics import Estimate
 
 
 @pytest.fixture(scope="module")
@@ -23,6 +32,27 @@ def test_the_excerpt_is_the_start_and_the_end_of_what_the_run_prints(redrawn):
     printed, _ = redrawn
     start, end = front_page.quick_output(quick.REFERENCE).split("\n...\n")
     assert printed.startswith(start) and printed.splitlines()[-1] == end
+
+
+def test_the_terminal_names_the_largest_share_of_communication(redrawn):
+    printed, _ = redrawn
+    records = load_records(quick.REFERENCE)
+    sentence = largest_transfer_sentence(grid_of(records), records)
+    assert sentence and sentence in " ".join(printed.split())
+
+
+def test_the_stored_quick_run_fails_only_the_check_that_its_notes_admit():
+    # The run is kept as it came out, since repeating it until no timing strays would select for luck.
+    failed = [estimate for estimate in quick.quick_material(quick.REFERENCE).estimates if estimate.faults]
+    assert {estimate.subject for estimate in failed} == {"workers.grid_python-serial-shards"}
+    for estimate in failed:
+        assert list(estimate.faults) == bound_faults(estimate, Estimate(estimate.bound, nan, nan, 1))
+
+
+@pytest.mark.parametrize("claim", ["a claim†", "a claim†‡"])
+def test_the_legend_explains_the_mark_of_an_untested_claim_only_if_one_has_it(claim):
+    legend, _ = overview._with_legend([Table("claims", "", ("claim",), (Row((Link(claim, "page"),)),))])
+    assert ("‡" in legend.text) == ("‡" in claim)
 
 
 def test_a_run_without_the_headline_gives_no_excerpt():

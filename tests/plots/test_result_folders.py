@@ -182,7 +182,7 @@ def test_the_stored_pages_are_short():
     linked = set(re.findall(r"studies/\w+\.md", text))
     words = sum(len((REFERENCE / page).read_text().split()) for page in linked)
     first_page = len(text.split())
-    assert linked and first_page <= 2750 and first_page + words <= 32_750
+    assert linked and first_page <= 2700 and first_page + words <= 32_500
 
 
 def test_no_table_or_link_is_missing(redrawn):

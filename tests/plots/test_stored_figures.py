@@ -3,10 +3,12 @@
 import re
 import subprocess
 
+from history import skip_without_commit
 from program import ROOT
 
 
 def test_git_keeps_exactly_the_figures_that_the_stored_pages_refer_to():
+    skip_without_commit()
     names = subprocess.check_output(["git", "ls-files", "-co", "--exclude-standard", "results"], cwd=ROOT, text=True)
     kept = [ROOT / name for name in names.splitlines() if (ROOT / name).exists()]
     wanted = set()

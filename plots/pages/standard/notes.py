@@ -56,7 +56,7 @@ _WARNINGS = {
     "lower the target by half of the last digit.",
     "traceback": "Some commands **printed a traceback**, so a worker may have died. The table of remarks quotes it.",
 }
-# These remarks concern steady-state speed, so groups that time whole trainings omit them.
+# Groups that time whole trainings omit the remarks on steady-state speed.
 _OF_STEADY_SPEED = ("other length", "too few resets", "uneven steps", "partly reported", "changing speed")
 
 

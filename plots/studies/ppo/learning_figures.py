@@ -24,7 +24,7 @@ _CURVES = (
 )
 # The last two lie on each other where processes and ranks are equally fast: dashes show both.
 _LINES = ((MODE_COLOURS["serial"], "-"), (MODE_COLOURS["processes"], "-"), (MODE_COLOURS["MPI"], "--"))
-_READING = "PPO on Pendulum-v1: interquartile means over seeds, with 95 % bands."
+_READING = "Lines are interquartile means over seeds, with 95 % bands."
 _RETURN = "mean return of an evaluation"
 
 

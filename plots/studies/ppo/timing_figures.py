@@ -19,7 +19,10 @@ from plots.studies.ppo.timing import Timing, phases, rate
 from plots.tables.host_column import hosts_suffix
 
 TITLES = {"as_is": "native cost", "busy": "emulated CPU-bound steps", "wait": "emulated blocking steps"}
-_CAVEAT = "Bars are 95 % intervals. Workers that compute are shown only with a core each; workers that block share cores."
+_CAPTION = (
+    "Bars are 95 % intervals on a logarithmic scale. Only workers with blocking steps share cores. "
+    "Points are shifted slightly sideways."
+)
 _PHASES = ("collect", "learn", "wait", "transfer")
 _WORKERS = (2, 4, 8, 16)
 _Series = Sequence[tuple[str, str, str, str, str]]  # label, comparison, pattern of the cells, mode and line format
@@ -89,9 +92,7 @@ def _by_workers(name: str, records: RecordSet, series: _Series, reported: list[L
             panels.append(Panel(lines, title=TITLES[regime], ylabel=quantity, yscale="log", **across))
     if len(panels) < len(measured):
         panels.insert(0, _two_workers_panel(measured, series, reported, scale, quantity))
-    caption = f"{name.capitalize()} of PPO beside the PPO document's figures, on a logarithmic scale. {_CAVEAT} "
-    caption += "The points are shifted sideways, so that equal values stay visible."
-    return lines_figure(name, "", panels, caption, f"{name.capitalize()} by workers", narrow=True) if panels else None
+    return lines_figure(name, "", panels, _CAPTION, f"{name.capitalize()} by workers", narrow=True) if panels else None
 
 
 def speedup_figure(documents: Documents, records: RecordSet) -> Figure | None:

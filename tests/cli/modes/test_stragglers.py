@@ -27,12 +27,13 @@ COST_SECONDS = 500e-6
     ],
 )
 def test_a_slow_worker_holds_back_lock_step_rounds(tmp_path: Path, mode: str, slow: int) -> None:
-    options = (f"--collect {mode} --rounds 3", COST)
+    # The clock is worker 0's. A worker that learns by itself may begin its first round before that clock starts.
+    rounds = 3 if "--agreement" in mode else 2
+    options = (f"--collect {mode} --rounds {rounds}", COST)
     record = train(tmp_path, *options, f"--slow-worker {slow}:8")
     assert (record["configuration"]["slow_worker"], record["configuration"]["slow_factor"]) == (slow, 8.0)
     workers = record["configuration"]["workers"]
     waited = 8 * COST_SECONDS * ROUND_STEPS / workers
-    # The clock is worker 0's, and the slow worker may begin its first round before that clock starts.
     assert sum(one["total"] for one in record["seconds"]["rounds"]) >= 2 * waited
 
 
