@@ -2,6 +2,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <thread>
 #include <vector>
@@ -87,17 +88,22 @@ TEST_CASE("workers that are killed at random moments neither lose a ticket nor a
         if (report.lag != next[static_cast<std::size_t>(report.worker)]++) ++wrong;
       }
       const pid_t victim = nursery.process(1 + static_cast<int>(random.below(kWorkers - 1)));
-      // The last one that was killed has been replaced, or it would be none of those at work.
-      if (static_cast<int>(killed.size()) < kKills && victim != 0 && tickets.taken() > taken &&
-          (killed.empty() || victim != killed.back())) {
+      // A dead worker keeps its process id until its successor has started, and a second kill would end nobody.
+      const bool alive = victim != 0 && std::ranges::find(killed, victim) == killed.end();
+      if (static_cast<int>(killed.size()) < kKills && alive && tickets.taken() > taken) {
         taken = tickets.taken() + random.below(40);
         if (kill(victim, SIGKILL) == 0) killed.push_back(victim);
       }
       if (tickets.taken() < limit) tickets.await_report(waiter);
     }
+    // The fork server may not have seen the last deaths yet.
+    while (nursery.counts().replaced < kKills) {
+      nursery.check();
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    }
     tickets.pause(waiter);
     at_end = tickets.counts();
-    CHECK(nursery.counts().replaced >= kKills / 2);
+    CHECK(nursery.counts().replaced == kKills);
   }
   CHECK(wrong == 0);
   CHECK(at_end.segments_begun == static_cast<long>(tickets.taken()) + at_end.segments_lost);
