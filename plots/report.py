@@ -206,7 +206,7 @@ def _write_quick(folder: Path, output: Path, latex: bool) -> str:
         sentences.append(f"Not checked: {unavailable} of the rows, which are left out for the reasons above.")
     remarks = [textwrap.fill(plain(literal(text)), WIDTH) for text in sentences]
     closing = _printed(material, [blocks_for_terminal(results.warnings), "\n".join(remarks)], output, ["report"])
-    return screen_text(material, [f"{closing}\n{quick.outcome(check)}"])
+    return screen_text(material, [f"{closing}\n{quick.outcome(check)}"], opening=results.busy_machine)
 
 
 def write_report(

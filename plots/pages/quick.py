@@ -212,19 +212,25 @@ def outcome(check: DigestCheck) -> str:
 class _Results:
     """The page's results, in the parts that the terminal treats differently."""
 
+    busy_machine: list[Block]
     warnings: list[Block]
     answer: list[Block]
     evidence: list[Block]
     ppo_tables: list[Block]
 
     def page(self, *verdict: Block) -> list[Block]:
-        return [Heading(1, TITLE), *verdict, *self.warnings, *self.answer, *self.ppo_tables, *self.evidence]
+        opening = [Heading(1, TITLE), *verdict, *self.busy_machine, *self.warnings]
+        return [*opening, *self.answer, *self.ppo_tables, *self.evidence]
 
 
 def results_of(material: Material) -> _Results:
     records = material.records
-    busy = load_warning(records, records.runs)
-    warnings = list(filter(None, [busy and f"**{busy}**", literal(stale_text(records))]))
+    busy_machine: list[Block] = []
+    if busy := load_warning(records, records.runs):
+        busy_machine.append(Paragraph(f"**{busy}**"))
+    warnings = []
+    if stale := stale_text(records):
+        warnings.append(literal(stale))
     try:
         reference = _reference_for(records)
     except RecordError:
@@ -241,9 +247,8 @@ def results_of(material: Material) -> _Results:
     if headline := stopwatch.page_blocks(stopwatch.timed_trainings(records)):
         evidence = [*stopwatch.after_headline(answer), *evidence]
         answer = headline
-    return _Results(
-        [*_left_out(records), *map(Paragraph, warnings)], answer, evidence, _ppo_blocks(material, reference)
-    )
+    warning_blocks = [*_left_out(records), *map(Paragraph, warnings)]
+    return _Results(busy_machine, warning_blocks, answer, evidence, _ppo_blocks(material, reference))
 
 
 def result_blocks(material: Material) -> list[Block]:

@@ -43,15 +43,16 @@ def _largest_transfer(records: RecordSet) -> list[Block]:
     return [Paragraph(sentence)] if sentence else []
 
 
-def screen_text(material: Material, closing: Sequence[str]) -> str:
-    """The report's text for a terminal. The `closing` paragraphs are printed even if space is short."""
+def screen_text(material: Material, closing: Sequence[str], opening: Sequence[Block] = ()) -> str:
+    """The report's text for a terminal. The `opening` and the `closing` are printed even if space is short."""
     records = material.records
     headline = stopwatch.screen_blocks(stopwatch.timed_trainings(records))
     if is_quick(records.plan):
         if headline:
             headline += _largest_transfer(records)
         headline = [*stopwatch.missing_headline(records), *headline]
-    own = blocks_for_terminal(headline or screen_blocks(records))
+    answer = headline or screen_blocks(records)
+    own = blocks_for_terminal([*opening, *answer])
     text = "\n\n".join([own, blocks_for_terminal(_reported_blocks(material)), *closing])
     if len(text.splitlines()) <= _LINES:
         return text

@@ -16,6 +16,7 @@ from plots.pages.grid import GPU, csv_label, grid_of
 from plots.pages.grid_answer import answer_blocks
 from plots.pages.grid_summary import communication_table, convergence_table, largest_transfer_sentence, short_answer
 from plots.pages.screen import screen_text
+from plots.pages.standard.groups import load_warning
 from plots.pages.study import build_page
 from plots.readme import REFERENCE
 from plots.records.archive import unpacked
@@ -50,6 +51,19 @@ def test_a_passing_quick_run_prints_80_lines_of_100_columns_and_fails_no_check(t
     assert re.findall(rf"^(?:PPO document: )?({'|'.join(THREE_TABLES)})\b", printed, re.MULTILINE) == 2 * THREE_TABLES
     assert lines[-1].startswith("Passed")
     assert "Failed checks" not in (tmp_path / "report.md").read_text()
+
+
+def test_a_busy_machine_is_named_before_any_timing(material, tmp_path, monkeypatch):
+    runs = copy.deepcopy(material.records.runs)
+    for replicates in runs.values():
+        for run in replicates.values():
+            run["other_load"] = 0.5
+    busy = replace(material, records=replace(material.records, runs=runs))
+    warning = load_warning(busy.records, runs)
+    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+    monkeypatch.setattr(quick, "quick_material", lambda _: busy)
+    printed = " ".join(report.write_report(WITHOUT_HEADLINE, tmp_path).split())
+    assert warning and printed.startswith(warning) and printed.count(warning) == 1
 
 
 def test_many_warnings_take_the_place_of_the_reported_tables(material):
