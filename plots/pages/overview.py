@@ -100,7 +100,7 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     headline = stopwatch.page_blocks(stopwatch.timed_trainings(records))
     if headline:
         page = f"studies/{STOPWATCH_STUDY}"
-        headline.append(Paragraph(Link("The method, and the modes that learn differently", page)))
+        headline.append(Paragraph(Link("The method, and the table of each training", page)))
         answer = stopwatch.after_headline(answer)
     if answer:
         evidence = Link("Every mode's interval, communication and overheads, with limits and amendments", "grid")

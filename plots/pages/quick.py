@@ -244,9 +244,9 @@ def results_of(material: Material) -> _Results:
     ]
     opening, *tables = answer_blocks(records) or [NO_GRID]
     answer = [opening, *curve_answer(records), *tables]
-    if headline := stopwatch.page_blocks(stopwatch.timed_trainings(records)):
+    if trainings := stopwatch.timed_trainings(records):
         evidence = [*stopwatch.after_headline(answer), *evidence]
-        answer = headline
+        answer = [*stopwatch.page_blocks(trainings), stopwatch.method_block(trainings)]
     warning_blocks = [*_left_out(records), *map(Paragraph, warnings)]
     return _Results(busy_machine, warning_blocks, answer, evidence, _ppo_blocks(material, reference))
 

@@ -53,15 +53,19 @@ def _answer(group: Group) -> str:
 
 
 def page_blocks(groups: list[Group]) -> list[Block]:
-    """The answer, the return over seconds, and each training's table with its command."""
+    """Each training's answer, the return over seconds, and the first training's table with its command."""
     if not groups:
         return []
-    blocks: list[Block] = [Answer(tuple(map(_answer, groups))), returns_figure(groups)]
+    answer = Answer(tuple(map(_answer, groups)))
+    return [answer, returns_figure(groups), whole_runs.table(groups[0]), whole_runs.command(groups[0])]
+
+
+def method_block(groups: list[Group]) -> Block:
+    """How the trainings were timed, for a report in which the study has no page of its own."""
     notes = list(whole_runs.METHOD)
     for group in groups:
-        blocks += [whole_runs.table(group), whole_runs.command(group)]
         notes += whole_runs.digest_sentences(group)
-    return [*blocks, Details("How the whole runs were timed", (MethodNotes(tuple(notes)),))]
+    return Details("How the whole runs were timed", (MethodNotes(tuple(notes)),))
 
 
 def after_headline(grid: list[Block]) -> list[Block]:
@@ -76,8 +80,9 @@ def after_headline(grid: list[Block]) -> list[Block]:
 
 
 def screen_blocks(groups: list[Group]) -> list[Block]:
-    """The terminal's form of page_blocks(), in which each table follows its sentence."""
-    blocks: list[Block] = []
-    for group in groups:
-        blocks += [Paragraph(_answer(group)), whole_runs.table(group), whole_runs.command(group)]
-    return blocks
+    """The terminal's form of page_blocks(), in which the first training's table follows its sentence."""
+    if not groups:
+        return []
+    first, *others = groups
+    blocks: list[Block] = [Paragraph(_answer(first)), whole_runs.table(first), whole_runs.command(first)]
+    return blocks + [Paragraph(_answer(group)) for group in others]
