@@ -26,6 +26,7 @@ from plots.pages.grid_answer import _rankings
 from plots.pages.headline import headline_tables
 from plots.pages.overview import stored_study_blocks
 from plots.pages.recommendation import recommendation
+from plots.pages.stopwatch import timed_trainings
 from plots.pages.study import StudyPage, study_page
 from plots.pages.unequal_cores import unequal_cores_note
 from plots.pages.verdict_table import reason_cell
@@ -128,20 +129,21 @@ def test_every_interval_on_every_page_is_a_row_of_the_estimates(redrawn, formatt
     assert untraced(pages["report.md"], formatted, {"estimates": []})
 
 
-def test_the_default_report_prints_the_three_tables_twice_in_80_lines_of_100_columns(redrawn):
+def test_the_default_report_prints_each_training_and_the_three_tables_in_80_lines_of_100_columns(reference, redrawn):
     printed = (redrawn / "printed.txt").read_text()
     assert len(printed.splitlines()) <= 80 and max(map(len, printed.splitlines())) <= 100
-    assert re.findall(r"^(?:PPO document: )?(Speedup|Convergence|Communication)\b", printed, re.MULTILINE) == 2 * [
-        "Speedup",
-        "Convergence",
-        "Communication",
-    ]
+    trainings = timed_trainings(reference.records)
+    assert trainings and all(f"{training.title}:" in printed for training in trainings)
+    tables = re.findall(r"^PPO document: (Speedup|Convergence|Communication)\b", printed, re.MULTILINE)
+    assert tables == ["Speedup", "Convergence", "Communication"]
 
 
-def test_the_first_page_has_the_tables_before_any_figure_and_leaves_the_tally_to_its_file(redrawn):
+def test_the_first_page_has_the_tables_right_after_the_headline_and_leaves_the_tally_to_its_file(redrawn):
     page = (redrawn / "report.md").read_text()
-    tables = re.findall(r"<!-- (\w+) -->", page.partition("![")[0])
-    assert tables[:6] == [
+    _, below_the_headlines_figure, *_ = page.split("![")
+    tables = re.findall(r"<!-- ([\w.]+) -->", below_the_headlines_figure)
+    assert tables[:7] == [
+        "stopwatch.cheetah.stopwatch_runs",
         "steps_per_second",
         "final_parameters",
         "transfers",
@@ -182,7 +184,7 @@ def test_the_stored_pages_are_short():
     linked = set(re.findall(r"studies/\w+\.md", text))
     words = sum(len((REFERENCE / page).read_text().split()) for page in linked)
     first_page = len(text.split())
-    assert linked and first_page <= 2700 and first_page + words <= 32_500
+    assert linked and first_page <= 3000 and first_page + words <= 34_500
 
 
 def test_no_table_or_link_is_missing(redrawn):
@@ -199,16 +201,16 @@ def test_no_table_or_link_is_missing(redrawn):
 def test_a_stored_report_links_to_the_studies_that_are_stored_beside_it(reference, tmp_path):
     _, links = stored_study_blocks(reference, REFERENCE / "report.md")
     pages = [REFERENCE / f"{link.page}.md" for link in links.items]
-    assert {page.parent.name for page in pages if page.is_file()} == {"zoo", "stale_data", "stopwatch"}
+    assert {page.parent.name for page in pages if page.is_file()} == {"zoo", "stale_data"}
     assert stored_study_blocks(reference, tmp_path / "reference/machine/report.md") == []
 
 
-def test_the_reference_is_from_one_clean_commit_and_fails_only_the_checks_that_the_findings_admit(reference):
+def test_the_reference_is_from_one_clean_commit_and_fails_only_the_checks_that_the_results_page_admits(reference):
     records = [record for runs in reference.records.runs.values() for record in runs.values()]
     (commit,) = {record["provenance"]["commit"] for record in records}
     assert re.fullmatch("[0-9a-f]+", commit)
     # The run is kept as it came out, since repeating it until no timing strays would select for luck.
-    strays = {"as_is.processes-4", "as_is.mpi-4", "workers.grid_pendulum-control"}
+    strays = {"as_is.processes-4", "as_is.mpi-4", "as_is.mpi-8", "workers.grid_python-serial-shards"}
     for estimate in reference.estimates:
         if estimate.faults:
             assert estimate.subject in strays, estimate.id
