@@ -33,7 +33,7 @@ _FIGURE = ROOT / "docs/stopwatch.svg"
 REFERENCE = freeze.REFERENCE
 _STOPWATCH = ROOT / "results/reference/stopwatch"
 BENCH_SAMPLES = REFERENCE.with_name("bench-amd-epyc-avx2-2-cores")
-COMPARE_SAMPLES = REFERENCE.with_name("compare-amd-epyc-avx2-2-cores")
+COMPARE_SAMPLES = REFERENCE.with_name("compare-intel-xeon-avx-512-2-cores")
 _ADVICE = BENCH_SAMPLES / "advice-example.json"
 _TALLY = "table: tally"
 
