@@ -201,6 +201,8 @@ def with_other_timings(value, generator, is_timing=False):
     for key, member in value.items():
         holds_timings = is_timing or "second" in key or key in ("accounting", "lag", "models", "replay")
         copy[key] = with_other_timings(member, generator, holds_timings)
+    if "spans" in copy:
+        copy["spans"] = [[start, seconds * generator.uniform(1.5, 4)] for start, seconds in copy["spans"]]
     if "staleness" in copy:
         copy["staleness"] = [entry | {"lag": 3 * entry["lag"]} for entry in copy["staleness"]]
     return copy
