@@ -158,3 +158,5 @@ def test_the_quick_run_prints_the_headline_and_the_three_tables_on_one_screen(mo
     assert order == sorted(order)
     page = (tmp_path / "report.md").read_text()
     assert page.index("stopwatch.svg") < page.index("<!--") and "<!-- steps_per_second -->" in page
+    serial = next(run for run in plan["runs"] if run["cell"].endswith("-serial"))
+    assert read_json(tmp_path / "records" / serial["record"], "train")["parameters_digest"] in page

@@ -182,9 +182,12 @@ def test_a_program_writes_at_most_three_sentences_on_a_page(redrawn):
 def test_the_stored_pages_are_short():
     text = (REFERENCE / "report.md").read_text()
     linked = set(re.findall(r"studies/\w+\.md", text))
-    words = sum(len((REFERENCE / page).read_text().split()) for page in linked)
-    first_page = len(text.split())
-    assert linked and first_page <= 3000 and first_page + words <= 34_500
+    words = {page: len((REFERENCE / page).read_text().split()) for page in linked}
+    headline = len(text[text.index("\n- ") : text.index("\n## ")].split())
+    stopwatch_page = words.pop("studies/stopwatch.md")
+    assert headline <= 320 and stopwatch_page <= 1600
+    first_page = len(text.split()) - headline
+    assert words and first_page <= 2700 and first_page + sum(words.values()) <= 32_500
 
 
 def test_no_table_or_link_is_missing(redrawn):
