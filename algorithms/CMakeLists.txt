@@ -2,7 +2,7 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cpp)
 list(FILTER sources EXCLUDE REGEX "^(tabular|tensor)/|autograd_network")
 add_library(prl_algorithms STATIC ${sources} tensor/staged_learner.cpp tensor/tensor_learner.cpp tensor/torch_library.cpp)
-target_link_libraries(prl_algorithms PUBLIC prl_core)
+target_link_libraries(prl_algorithms PUBLIC prl_core prl_tabular)
 target_precompile_headers(prl_algorithms PRIVATE ${prl_standard_headers})
 file(GLOB own_names */*_descriptor.cpp)
 prl_compile_together(prl_algorithms ${own_names} ppo/ppo_presets.cpp reinforce/reinforce_presets.cpp)

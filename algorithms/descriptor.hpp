@@ -1,7 +1,7 @@
 // A Descriptor holds all that the runner knows of an algorithm. Each algorithm has a function
 // `Descriptor describe(const ItsSetting&)` in its folder.
 //
-// A descriptor describes one setting, because needs and capabilities may depend on it. Making one allocates nothing.
+// A descriptor describes one setting, because needs and capabilities may depend on it.
 #pragma once
 
 #include <memory>
@@ -44,6 +44,7 @@ struct Capabilities {
   std::string_view why_not_value = {};
   // Training a user's PyTorch module.
   std::string_view why_not_module = "it works on the layers of prl's own networks";
+  bool table = false;  // the algorithm learns a table of action values, and no network
 };
 
 // What one learner gets in a round.

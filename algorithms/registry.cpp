@@ -54,7 +54,9 @@ RulePreset with_nature_cnn(RulePreset preset) {
 
 std::vector<std::string_view> rule_names() {
   std::vector<std::string_view> names;
-  for (const RuleSetting& setting : all_settings()) names.push_back(name_of(setting));
+  for (const RuleSetting& setting : all_settings()) {
+    if (!descriptor_of(setting).capabilities.table) names.push_back(name_of(setting));
+  }
   return names;
 }
 
@@ -101,6 +103,7 @@ std::vector<RulePreset> presets_of(std::string_view rule, std::string_view envir
     environment = "LunarLanderContinuous";
   const RuleSetting defaults = default_setting(rule);
   std::vector<RulePreset> presets = descriptor_of(defaults).presets(environment, actions);
+  if (descriptor_of(defaults).capabilities.table) return presets;
   for (const auto& published : {cleanrl_preset(defaults, actions), zoo_preset(defaults, environment)}) {
     if (published) presets.push_back(*published);
   }

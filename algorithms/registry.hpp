@@ -14,6 +14,7 @@
 #include "algorithms/reinforce/reinforce_setting.hpp"
 #include "algorithms/sac/sac_setting.hpp"
 #include "algorithms/setting_field.hpp"
+#include "algorithms/temporal_difference/td_setting.hpp"
 #include "algorithms/trpo/trpo_setting.hpp"
 #include "core/learner.hpp"
 #include "core/policies/exploration.hpp"
@@ -22,7 +23,7 @@
 namespace prl {
 
 using RuleSetting = std::variant<PpoSetting, A2cSetting, VtraceSetting, DqnSetting, ReinforceSetting, SacSetting,
-                                 TrpoSetting, IppoSetting, MappoSetting>;
+                                 TrpoSetting, IppoSetting, MappoSetting, QLearningSetting, SarsaSetting>;
 
 // What a rule needs of collecting beside plain rollouts.
 struct CollectionNeeds {
@@ -46,7 +47,7 @@ struct RulePreset {
 
 inline constexpr std::string_view kNotTuned = "it has no settings for this environment and uses those of CartPole-v1";
 
-// As --algorithm takes them, in the order in which they are listed.
+// The algorithms that train a network, as --algorithm takes them, in the order in which they are listed.
 std::vector<std::string_view> rule_names();
 
 std::string_view name_of(const RuleSetting& setting);

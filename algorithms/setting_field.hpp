@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -23,7 +24,7 @@ struct ChoiceField {
 // Points into the structure it was made from, which must outlive it.
 struct SettingField {
   std::string_view name;  // snake_case, as in records and TOML files
-  std::variant<float*, int*, bool*, std::vector<int>*, ChoiceField> value;
+  std::variant<float*, int*, bool*, std::vector<int>*, ChoiceField, std::string*> value;
   std::string_view description;
   // Of numbers: the range that is allowed.
   double least = 0.0;
@@ -47,6 +48,11 @@ inline SettingField truth_field(std::string_view name, bool& value, std::string_
 // Widths from 1 to 65536.
 inline SettingField widths_field(std::string_view name, std::vector<int>& value, std::string_view description) {
   return {name, &value, description, 1.0, 65536.0};
+}
+
+// A schedule as the user writes it, like constant:0.1.
+inline SettingField schedule_field(std::string_view name, std::string& value, std::string_view description) {
+  return {name, &value, description};
 }
 
 template <typename Enumeration>

@@ -44,7 +44,8 @@ add_library(prl_simulators STATIC
   runtime/scale_watch.cpp
   runtime/simulator_entry.cpp
   runtime/simulator_vector_env.cpp
-  runtime/simulator_workers.cpp)
+  runtime/simulator_workers.cpp
+  tabular/table_backend.cpp)
 target_link_libraries(prl_simulators PUBLIC prl_envs PRIVATE fmt::fmt ${CMAKE_DL_LIBS})
 set_source_files_properties(external/python_request.cpp PROPERTIES
   COMPILE_DEFINITIONS "PRL_PROJECT_PYTHON=\"${Python3_EXECUTABLE}\"")

@@ -61,13 +61,14 @@ NetworkSpec EnvironmentInfo::fitted(NetworkSpec network) const {
   network.masked = masked;
   network.reset_steps = reset_steps;
   network.clip_rewards = clip_rewards;
+  network.table_states = table_states;
   return network;
 }
 
 bool EnvironmentInfo::fits(const NetworkSpec& network) const {
   return network.observation_size == observation_size && network.head_size == head_size &&
          network.action_kind == action_kind() && network.action_counts == action_counts && network.agents == agents &&
-         network.masked == masked &&
+         network.masked == masked && network.table_states == table_states &&
          std::ranges::equal(network.images(), fitted({}).images(), &ImageShape::same_pixels);
 }
 

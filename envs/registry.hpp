@@ -44,6 +44,7 @@ struct EnvironmentInfo {
   std::string images_choice = "whole";
   std::string mask_source = "none";
   std::string observation_parts = {};
+  int table_states = 0;  // if it was opened for a table, the observation is the index of one of so many states
 
   ActionKind action_kind() const;
   // Floats of a step, of all agents.

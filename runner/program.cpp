@@ -31,6 +31,7 @@
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
 #include "runner/cli/python_commands.hpp"
+#include "runner/cli/table_rollout_options.hpp"
 #include "runner/cli/tabular_command.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/config/spelling.hpp"
@@ -56,9 +57,11 @@ constexpr const char* kTrainExamples =
 
 constexpr const char* kTabularExamples =
     "Examples:\n"
+    "  prl train --algorithm q-learning --env gym:Blackjack-v1 --workers auto\n"
     "  prl train --algorithm sarsa --env CliffWalking-v1 --epsilon constant:0.2\n"
     "  prl train --algorithm q-learning --env Taxi-v4 --collect threads --workers 2\n"
     "  prl train --algorithm q-learning --env RandomMdp-S64-A8 --experience model\n"
+    "A gym: or py: environment has the options of --experience rollouts --help.\n"
     "Ctrl-C stops a run and saves its record.";
 
 constexpr const char* kTuneExamples =
@@ -88,6 +91,9 @@ std::string program_footer() {
          "Exit status: 0; 1 the run failed; 2 bad input; 130 after Ctrl-C.";
 }
 
+// Each of these has its own options of `prl train`.
+enum class Training { kNetwork, kTableFromRollouts, kTableOfBuiltInTask };
+
 struct CommandLine {
   CLI::App app{"Parallel reinforcement learning: any algorithm in any parallel mode, measured.", "prl"};
   TrainOptions train_options;
@@ -100,8 +106,7 @@ struct CommandLine {
   CLI::App* evaluate = nullptr;
   CLI::App* list = nullptr;
 
-  // Tabular rules have options of their own, which then are those of `train`.
-  explicit CommandLine(bool tabular) {
+  explicit CommandLine(Training training) {
     app.require_subcommand(1);
     app.formatter(std::make_shared<HelpFormat>());  // inherited by the commands that are added after it
 
@@ -113,13 +118,14 @@ struct CommandLine {
     for (const PythonCommand& command : kPythonCommands) app.add_subcommand(command.name, command.description);
     app.add_subcommand("profile", "Time single steps and resets, as JSON; takes the options of train.");
     app.footer(program_footer());
-    if (tabular) {
+    train_options.table = training == Training::kTableFromRollouts;
+    if (training == Training::kTableOfBuiltInTask) {
       add_tabular_options(*train, tabular_options);
     } else {
       add_train_options(*train, train_options);
     }
     train->set_help_all_flag("--help-all", "show all options")->group("Run");
-    train->footer(tabular ? kTabularExamples : kTrainExamples);
+    train->footer(training == Training::kNetwork ? kTrainExamples : kTabularExamples);
     add_tune_options(*tune, tune_options);
     tune->footer(kTuneExamples);
     add_evaluate_options();
@@ -181,6 +187,30 @@ std::string expected_value(const std::string& type) {
   return type;
 }
 
+bool has_option(Training training, const std::string& option) {
+  return CommandLine(training).train->get_option_no_throw(option) != nullptr;
+}
+
+// Why a table's training lacks an option that another kind of training has, or "" if none has it.
+std::string why_not_for_table(const std::string& option) {
+  if (option == "--learning-rate" || option == "--alpha" || option == "--lr") {
+    return fmt::format("prl train has no option '{}' for a table: give --step-size, like constant:0.1", option);
+  }
+  if (option == "--episode-limit") return "a table from rollouts has no --episode-limit: give --max-episode-steps";
+  if (option == "--look-every") return "a table from rollouts has no --look-every: give --evaluate-every, in rounds";
+  if (option == "--agents") return "a table from rollouts has no --agents: give --envs";
+  if (has_option(Training::kTableOfBuiltInTask, option)) return needs_built_in_task(option);
+  if (has_option(Training::kTableFromRollouts, option)) {
+    return fmt::format(
+        "prl train has no option '{}' for a table with this experience: it belongs to learning from rollouts, which "
+        "--experience rollouts chooses",
+        option);
+  }
+  if (!has_option(Training::kNetwork, option)) return "";
+  return fmt::format(
+      "prl train has no option '{}' for a table: it belongs to the algorithms that train a network, such as dqn", option);
+}
+
 // CLI11's errors as one line that says what was expected.
 std::string explain(const CLI::ParseError& error, const CLI::App& command, bool tabular) {
   const std::string what = error.what();
@@ -188,11 +218,7 @@ std::string explain(const CLI::ParseError& error, const CLI::App& command, bool 
   if (dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr && !command.remaining(true).empty()) {
     const std::string word = command.remaining(true).front();
     const std::string option = word.substr(0, word.find('='));
-    if (tabular && CommandLine(false).train->get_option_no_throw(option) != nullptr) {
-      return fmt::format(
-          "prl train has no option '{}' for a table: it belongs to the algorithms that train a network on rollouts",
-          option);
-    }
+    if (const std::string reason = tabular ? why_not_for_table(option) : ""; !reason.empty()) return reason;
     return fmt::format("prl {} has no option '{}': {}", name, option,
                        suggestion(option, option_names(command), fmt::format("see prl {} --help", name)));
   }
@@ -200,8 +226,7 @@ std::string explain(const CLI::ParseError& error, const CLI::App& command, bool 
     const std::string begin = fmt::format("Could not convert: {} = ", option->get_name());
     if (what.rfind(begin, 0) == 0) {
       if (tabular && option->get_name() == "--workers" && plain_words(what.substr(begin.size())) == "auto") {
-        return "--workers auto changes the threads between the rounds of a network's training, and a table has no "
-               "such rounds: give a number";
+        return "--workers auto needs rollouts, and the checkpoint's table was learned without them: give a number";
       }
       return fmt::format("{} cannot be '{}': give {}", option->get_name(), what.substr(begin.size()),
                          expected_value(option->get_type_name()));
@@ -222,6 +247,12 @@ std::vector<NamedFile> files_of(const CLI::App& command) {
   return files;
 }
 
+Training training_of(const std::vector<std::string>& arguments, bool is_spawned_actor) {
+  if (is_spawned_actor) return names_table(arguments) ? Training::kTableFromRollouts : Training::kNetwork;
+  if (!asks_for_table(arguments)) return Training::kNetwork;
+  return asks_for_rollouts(arguments) ? Training::kTableFromRollouts : Training::kTableOfBuiltInTask;
+}
+
 int run(std::vector<std::string> arguments) {
   if (arguments.size() == 1 && arguments.front() == "--version") {
     fmt::print("prl {} (commit {})\n", PRL_VERSION, build_json().at("commit").get<std::string>());
@@ -233,8 +264,9 @@ int run(std::vector<std::string> arguments) {
   const bool profiles = !arguments.empty() && arguments.front() == "profile";
   if (profiles) arguments.front() = "train";
   const std::string place = take_actor_words(arguments);
-  const bool tabular = place.empty() && asks_for_table(arguments);
-  CommandLine line(tabular);
+  const Training training = training_of(arguments, !place.empty());
+  const bool tabular = training == Training::kTableOfBuiltInTask;
+  CommandLine line(training);
   const bool asks_for_help = !arguments.empty() && (arguments.front() == "-h" || arguments.front() == "--help");
   std::vector<std::string> words = arguments;
   const CLI::App& command = asks_for_help ? line.app : command_of(line.app, arguments);
@@ -246,7 +278,7 @@ int run(std::vector<std::string> arguments) {
   } catch (const CLI::Success& help) {
     return line.app.exit(help);
   } catch (const CLI::ParseError& error) {
-    throw UsageError(explain(error, command, tabular));
+    throw UsageError(explain(error, command, training != Training::kNetwork));
   }
   require_distinct_files(files_of(command));
   for (const std::string& word : arguments) {
@@ -256,7 +288,7 @@ int run(std::vector<std::string> arguments) {
   if (line.train->parsed() && place.empty()) line.train_options.written = written_names(arguments);
   line.train_options.base.spawn.place = place;
   handle_interrupts();
-  if (profiles && tabular) throw UsageError("a table has no steps to profile: give an algorithm with a network");
+  if (profiles && tabular) throw UsageError("this table has no steps to profile: give --experience rollouts");
   if (profiles) return run_profile(line.train_options);
   if (tabular && line.train->parsed()) return run_train_tabular(line.tabular_options, arguments);
   if (line.train->parsed()) return run_train(line.train_options, arguments);

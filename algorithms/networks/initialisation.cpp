@@ -69,6 +69,7 @@ void initialise_layers(const NetworkLayout& layout, std::uint64_t seed, std::spa
 void initialise_parameters(const NetworkLayout& layout, std::uint64_t seed, std::span<float> parameters,
                            const std::function<void()>& watch) {
   std::fill_n(parameters.begin(), layout.parameter_count, 0.0F);
+  if (layout.spec.is_table()) return;
   if (layout.spec.module != nullptr) {
     std::ranges::copy(layout.spec.module->initial_parameters(), parameters.begin());
   } else {

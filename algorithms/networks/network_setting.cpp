@@ -12,6 +12,7 @@ const std::vector<std::string_view> kActivations = {"tanh", "relu"};
 }  // namespace
 
 std::vector<SettingField> fields_of(NetworkSpec& network) {
+  if (network.is_table()) return {};
   return {widths_field("hidden", network.hidden, "widths of the hidden layers, like 256,256"),
           widths_field("policy_hidden", network.policy_hidden, "further layers that only the policy has, or none"),
           widths_field("value_hidden", network.value_hidden, "further layers that only the value has, or none"),

@@ -147,6 +147,16 @@ void place_module(NetworkLayout& layout) {
   layout.parameter_count = layout.acting_count;
 }
 
+void place_table(NetworkLayout& layout) {
+  const NetworkSpec& spec = layout.spec;
+  if (spec.observation_size != 1 || spec.head_size < 1 || spec.action_kind != ActionKind::kDiscrete || spec.recurrent) {
+    throw std::invalid_argument("a table maps the index of a state to the values of Discrete actions");
+  }
+  layout.fields = fields_of_observation(spec);
+  layout.parameter_count = area(spec.table_states, spec.head_size);
+  layout.acting_count = layout.parameter_count;
+}
+
 }  // namespace
 
 std::vector<ImageShape> NetworkSpec::images() const {
@@ -156,6 +166,10 @@ std::vector<ImageShape> NetworkSpec::images() const {
 }
 
 NetworkLayout::NetworkLayout(NetworkSpec network) : spec(std::move(network)) {
+  if (spec.is_table()) {
+    place_table(*this);
+    return;
+  }
   if (spec.module != nullptr) {
     place_module(*this);
     return;

@@ -18,6 +18,7 @@
 // inputs of the hidden layers. A recurrent network has an LSTM behind each stack, as wide as its last layer.
 //
 // With a user's module there are no layers. Its parameters come first, before the log standard deviations.
+// A table has no layers either. Its parameters are Q, [table_states][head_size].
 #pragma once
 
 #include <array>
@@ -73,7 +74,9 @@ struct NetworkSpec {
   std::optional<int> q_critics = {};     // the number of critics Q(s, a); read it through critic_count()
   std::optional<bool> temperature = {};  // the entropy's weight is a parameter; read it through has_temperature()
   std::shared_ptr<const NetworkModule> module = {};  // the user's own network, in place of the layers; null if none
+  int table_states = 0;                              // the rows of a table, in place of the layers; 0 if none
 
+  bool is_table() const { return table_states > 0; }
   // Where critics and temperature are unset, a squashed policy gets SAC's, as released programs expect.
   int critic_count() const { return q_critics.value_or(squashed ? 2 : 0); }
   bool has_temperature() const { return temperature.value_or(squashed); }

@@ -33,6 +33,7 @@ ScaleWatch::ScaleWatch(EnvironmentWarnings& warnings, const NetworkSpec& network
       reward_limit_(network.normalise_rewards ? kOverflowingValue : kHugeReward),
       observation_limit_(network.normalise_observations ? kOverflowingValue : kHugeObservation),
       clipped_(untrained && !network.squashed ? network.action_low.size() : 0) {
+  if (network.is_table()) reward_limit_ = observation_limit_ = kOverflowingValue;
   if (network.clip_rewards) reward_limit_ = std::numeric_limits<float>::max();
   if (network.module != nullptr && !network.module->description().raw_columns.empty()) {
     observation_limit_ = kHugeObservation;

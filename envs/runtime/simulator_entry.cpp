@@ -105,10 +105,10 @@ class SimulatorEntry final : public EnvironmentEntry {
   PlayedEpisodes play_batches(const NetworkLayout& layout, const float* parameters, EpisodeRange episodes,
                               std::uint64_t seed, EvaluationAction mode, const std::atomic<bool>* stop) const {
     const EnvironmentInfo& info = context_.backend.info;
-    const bool limited = context_.backend.impose_time_limit || info.time_limit >= kLongestEvaluationEpisode;
+    const bool limited = context_.backend.impose_time_limit || info.time_limit >= longest_episode();
     const SimulatorEnvSetting setting{.observation_size = info.step_observation_size(),
                                       .action_size = info.action_size(),
-                                      .time_limit = limited ? info.time_limit : kLongestEvaluationEpisode,
+                                      .time_limit = limited ? info.time_limit : longest_episode(),
                                       .episodes = 1,
                                       .seed = seed,
                                       .purpose = RandomPurpose::kEvaluationReset,
@@ -172,11 +172,16 @@ class SimulatorEntry final : public EnvironmentEntry {
     return simulators;
   }
 
+  int longest_episode() const {
+    const EnvironmentInfo& info = context_.backend.info;
+    return info.table_states > 0 && info.time_limit == 0 ? kLongestTableEpisode : kLongestEvaluationEpisode;
+  }
+
   void warn_of_cut_episode() const {
     warnings()->raise(
         WarningKind::kCutEpisode,
         fmt::format("an evaluation episode of {} was cut after {} steps; --max-episode-steps sets another limit",
-                    context_.backend.name, kLongestEvaluationEpisode));
+                    context_.backend.name, longest_episode()));
   }
 
   // Workers often fail alike, and one traceback is enough.

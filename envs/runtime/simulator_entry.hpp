@@ -9,6 +9,8 @@ namespace prl {
 
 // Evaluation episodes are cut after this many steps, since one without a time limit might never end.
 inline constexpr int kLongestEvaluationEpisode = 100'000;
+// A table's greedy policy often walks in a circle, so its episodes are cut sooner if they have no time limit.
+inline constexpr int kLongestTableEpisode = 1000;
 // Evaluations reuse a few environments, seeded for each episode, since a user's may be large or slow to construct.
 inline constexpr int kEvaluationBatch = 8;
 

@@ -56,9 +56,11 @@ class Run:
 
     @property
     def turn_rounds(self) -> int:
-        """The rounds of each turn, or 0 if the run cannot pause: only a network's training on this host's CPU can."""
+        """The rounds of each turn, or 0 if the run cannot pause: only training in rounds on this host's CPU can."""
         cell = self.cell
-        if not isinstance(cell, Configuration) or self.program or self.hosts or cell.option("algorithm") in TABULAR:
+        if not isinstance(cell, Configuration) or self.program or self.hosts:
+            return 0
+        if cell.option("algorithm") in TABULAR and cell.option("experience") != "rollouts":
             return 0
         uses_gpu = cell.learns_on_gpu or cell.option("collect") == "gpu"
         return 0 if uses_gpu or cell.option("spawn-actors") == "true" or cell.option("resume") else cell.turn_rounds

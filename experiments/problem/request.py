@@ -26,7 +26,7 @@ from experiments.problem.probe import probe
 from experiments.problem.short_budget import SlowProblem, refusal
 from experiments.problem.study_text import Options, options_of, study_text, words_of
 from prl.advice.problem import Budget, OutOfTime
-from prl.modes import MODE_OPTIONS, TABULAR, network_name
+from prl.modes import MODE_OPTIONS, is_tabular, network_name
 from prl.options import given
 
 FILE_NAME = "study.toml"
@@ -106,8 +106,8 @@ class Request:
                 raise ValueError(f"{name} is for a single training, and a study has many: leave it out")
             if name in (*MODE_OPTIONS, "--workers"):
                 raise ValueError(f"the study varies {name}: leave it out, and edit the study to choose modes")
-        if named.get("--algorithm", "").lower() in TABULAR:
-            raise ValueError("a tabular algorithm has other modes: give one with a network, or write a study")
+        if named.get("--experience", "rollouts") != "rollouts":
+            raise ValueError("the study compares the modes of --experience rollouts: leave it out, or write a study")
         for option in REPEATED_OPTIONS:
             for argument in self.options.get(option, ()):
                 check_one_line(argument, option)
@@ -144,6 +144,8 @@ class Request:
             from prl.zoo import expanded  # it needs PyYAML
 
             options = options_of(expanded(words_of(options)))
+        if is_tabular(given(words_of(options)).get("--algorithm", "")):
+            options["experience"] = "rollouts"
         seed = given(words_of(options)).get("--seed")
         options.pop("seed", None)
         seeds = {} if seed is None else {"first_seed": int(option_text("seed", seed))}

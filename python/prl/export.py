@@ -1,4 +1,4 @@
-"""Write a saved policy as safetensors, and print the PyTorch code that acts with it."""
+"""Write a saved policy as safetensors, and print the code that acts with it."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from prl.output_file import check_output, write_output
 from prl.policy_file import PolicyFile, read_policy_file
 from prl.stored_module import StoredTensor, state_dict_of
 from prl.suite_path import prefer_users_modules
+from prl.table_policy import TablePolicy
 
 _OTHER_FORMATS = (".pt", ".pth", ".pt2", ".onnx", ".npz", ".zip")
 
@@ -83,7 +84,10 @@ def main(words: list[str]) -> int:
     check_output(output, [options.policy])
     metadata = {"format": "pt", "prl": json.dumps(file.header)}
     try:
-        notes = notes_of(Network(file.header, file.tensors), str(output))
+        if "table_states" in file.header:
+            notes = TablePolicy(file.header, file.tensors).export_notes(str(output))
+        else:
+            notes = notes_of(Network(file.header, file.tensors), str(output))
     except (ValueError, LookupError, TypeError, AttributeError):
         raise Error(f"{options.policy} is damaged: give a file that --save-policy wrote") from None
     if options.network or options.network_arg:

@@ -77,6 +77,11 @@ def form_options(place: str, form: Form) -> str:
     return form.options
 
 
+def is_tabular(algorithm: str) -> bool:
+    """Whether this value of --algorithm, in any of its spellings, learns a table."""
+    return re.sub(r"[-_ ]", "", algorithm.lower()) in (name.replace("-", "") for name in TABULAR)
+
+
 def takes_lag_correction(settings: Mapping[str, Any], given: Container[str]) -> bool:
     """Whether a problem's overlapped modes get LAG_CORRECTION. `given` has the names of the user's options.
 

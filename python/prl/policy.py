@@ -196,7 +196,7 @@ def load_policy(
 
     With a Gymnasium or PettingZoo `env`, predict() takes one member of its observation space, such as a dictionary, and
     returns one of its action space. A policy with a PyTorch module needs its `network` and `network_args`, as
-    prl.train takes them.
+    prl.train takes them. The policy of Q-learning or SARSA has its values as the NumPy array `table`.
     """
     file = read_policy_file(path)
     if "network" in file.header:
@@ -204,6 +204,10 @@ def load_policy(
     if network is not None or network_args:
         raise Error(f"{path} has one of prl's own networks: omit network and network_args")
     try:
+        if "table_states" in file.header:
+            from prl.table_policy import TablePolicy  # it imports this module
+
+            return TablePolicy(file.header, file.tensors, env)
         return Policy(file.header, file.tensors, env)
     except (ValueError, KeyError, TypeError):
         raise Error(f"{path} describes no action space: give a file that --save-policy wrote") from None

@@ -1,4 +1,4 @@
-"""Reads prl-policy-1 to -6 (runner/io/policy_file.hpp) into named tensors (core/policies/network_layout.hpp)."""
+"""Reads prl-policy-1 to -7 (runner/io/policy_file.hpp) into named tensors (core/policies/network_layout.hpp)."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ Floats = NDArray[np.float32]
 _FORMATS = ("prl-policy-1", "prl-policy-2", "prl-policy-3", "prl-policy-4")
 _MODULE_FORMAT = "prl-policy-5"
 _RAW_COLUMNS_FORMAT = "prl-policy-6"
+_TABLE_FORMAT = "prl-policy-7"
 
 
 @dataclass(frozen=True)
@@ -142,6 +143,8 @@ def _module_log_std(header: dict[str, Any], flat: Floats) -> tuple[dict[str, Flo
 
 def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
     """Splits the flat parameters into named tensors."""
+    if "table_states" in header:
+        return {"table": flat.reshape(header["table_states"], header["head_size"])}
     tensors, used = _module_log_std(header, flat) if "network" in header else _layer_tensors(header, flat)
     size = vector_size(header)
     normalised = size * header.get("normalise_observations", False)
@@ -163,6 +166,8 @@ def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
 
 
 def _is_known(header: dict[str, Any]) -> bool:
+    if "table_states" in header:
+        return bool(header["format"] == _TABLE_FORMAT)
     if "network" in header:
         return bool(header["format"] == (_RAW_COLUMNS_FORMAT if raw_columns_of(header) else _MODULE_FORMAT))
     return header["format"] in _FORMATS and header["activation"] in ("tanh", "relu")

@@ -18,6 +18,7 @@ int most_threads(const RunConfiguration& c) {
 }
 
 bool could_use_twice_the_shards(RunConfiguration c) {
+  if (c.network.is_table()) return false;
   c.shards *= 2;
   try {
     validate(c);

@@ -24,6 +24,8 @@ int most_rounds_with_ends(const RunConfiguration& c) {
 }
 
 int laps_to_watch(const RunConfiguration& c) {
+  // A table does not forget one part of an episode while it learns another.
+  if (c.network.is_table()) return 0;
   if (c.checkpoint.resumed || c.environments < kFewestInPhase * groups_in_phase(c)) return 0;
   // Warm-up rounds are not counted, so the first lap then shows only the end of an episode.
   return c.warmup_rounds > 0 ? 2 : 1;

@@ -26,7 +26,7 @@ namespace {
 constexpr int kMostWorkers = 4096;
 
 // By name and what a policy needs of it: policies of the same environment share its interpreters.
-using OpenEnvironments = std::map<std::tuple<std::string, int, bool, bool, std::string, std::string, std::string, int>,
+using OpenEnvironments = std::map<std::tuple<std::string, int, bool, bool, std::string, std::string, std::string, int, bool>,
                                   std::shared_ptr<const EnvironmentEntry>>;
 
 // Escaped as in JSON, since what a file says may hold any character.
@@ -51,13 +51,14 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
     given.evaluation_instances = policy.evaluation_instances;
   }
   given.seed = options.seed;
+  given.table = policy.network.is_table();
   given.rescale_actions = policy.rescaled_actions;
   given.action_masks = policy.network.masked;
   const TrainedSpace space = trained_space_of(policy);
   space.impose_on(given);
   std::shared_ptr<const EnvironmentEntry>& entry =
       open[{name, given.max_episode_steps, given.rescale_actions, given.action_masks, given.images, given.ignored_keys,
-            given.observation_order, given.evaluation_instances}];
+            given.observation_order, given.evaluation_instances, given.table}];
   if (entry == nullptr) {
     given.first_worker_index += kIndicesOfRun * static_cast<int>(open.size() - 1);
     entry = open_environment(name, given);

@@ -287,6 +287,8 @@ void print_matrix() {
   for (const TabularCell& cell : all_tabular_cells()) {
     if (cell.available) tabular[cell.agreement].emplace(name_of(cell.rule), cell.collect);
   }
+  print_row("from rollouts", tabular_rule_names(),
+            [](std::string_view, CollectMode collect) { return collect != CollectMode::kGpu; });
   for (const auto& row : tabular) {
     print_row(name_of(row.first), tabular_rule_names(), [&row](std::string_view name, CollectMode collect) {
       return row.second.contains({std::string(name), collect});

@@ -92,14 +92,37 @@ void read_resumed(const Words& arguments, const std::function<void(const Json&)>
   if (!file.empty()) CheckpointFile("--resume", file).read_header(read);
 }
 
+bool is_tabular(const std::string& algorithm) {
+  const auto names = tabular_rule_names();
+  return std::find(names.begin(), names.end(), known_spelling(algorithm, algorithm_names())) != names.end();
+}
+
 }  // namespace
 
 bool asks_for_table(const Words& arguments) {
   if (arguments.empty() || arguments.front() != "train") return false;
   std::string algorithm = early_value(arguments, "algorithm");
   if (algorithm.empty()) read_resumed(arguments, [&](const Json& header) { algorithm = resumed_algorithm(header); });
-  const auto names = tabular_rule_names();
-  return std::find(names.begin(), names.end(), known_spelling(algorithm, algorithm_names())) != names.end();
+  return is_tabular(algorithm);
+}
+
+bool asks_for_rollouts(const Words& arguments) {
+  bool rollouts = is_python_environment(early_value(arguments, "env")) ||
+                  plain_words(early_value(arguments, "experience")) == "rollouts" ||
+                  plain_words(early_value(arguments, "workers")) == "auto";
+  // A resumed run goes on as it began.
+  read_resumed(arguments, [&](const Json& header) {
+    if (is_tabular(resumed_algorithm(header))) rollouts = header.at("settings").contains("/steps_per_round");
+  });
+  return rollouts;
+}
+
+bool names_table(const Words& parsed_words) {
+  std::string algorithm;
+  for (const auto& [name, value] : options_in(parsed_words)) {
+    if (name == "--algorithm") algorithm = value;
+  }
+  return is_tabular(algorithm);
 }
 
 Words from_all_sources(const Words& arguments, const Words& known) {

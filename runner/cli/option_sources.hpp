@@ -10,6 +10,12 @@ namespace prl {
 // Whether `arguments` ask `prl train` for a tabular algorithm, which has options of its own. Throws UsageError.
 bool asks_for_table(const std::vector<std::string>& arguments);
 
+// Whether such an algorithm learns from rollouts, as the others do. A Python environment and --workers auto imply that.
+bool asks_for_rollouts(const std::vector<std::string>& arguments);
+
+// Whether the parsed words that a spawned actor has from its learner name a tabular algorithm. It opens no file.
+bool names_table(const std::vector<std::string>& parsed_words);
+
 // The command's name and the options of all sources, spelt as in `known`. Throws UsageError.
 std::vector<std::string> from_all_sources(const std::vector<std::string>& arguments,
                                           const std::vector<std::string>& known);

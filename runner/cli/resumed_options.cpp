@@ -27,8 +27,8 @@ constexpr std::array kBesideMode = {"evaluation_threads", "step_cost",     "rese
                                     "cost_rounds",        "local_updates", "batch"};
 
 // These options are taken in whichever mode the run goes on.
-constexpr std::array kOfEveryMode = {"preset",        "steps",      "stop_at_return",
-                                     "stop_at_error", "look_every", "record_points"};
+constexpr std::array kOfEveryMode = {"preset",     "steps",         "stop_at_return", "stop_at_error",
+                                     "look_every", "record_points", "final_episodes"};
 
 // These options are taken for a Python environment.
 constexpr std::array kOfPythonEnvironment = {"autoreset", "log_info", "env_timeout", "evaluation_instances",
@@ -48,9 +48,12 @@ void take(const Json& from, const std::string& key, const std::string& option, O
 Options hyperparameters_of(const Json& settings) {
   const auto algorithm = settings.at("/algorithm").get<std::string>();
   const auto names = rule_names();
-  const bool tabular = std::find(names.begin(), names.end(), algorithm) == names.end();
-  Json known =
-      tabular ? tabular_configuration_json({}).at("hyperparameters") : settings_json(default_setting(algorithm), {});
+  const bool has_network = std::find(names.begin(), names.end(), algorithm) != names.end();
+  const bool tabular = !has_network && !settings.contains("/steps_per_round");
+  NetworkSpec network;
+  if (!has_network) network.table_states = 1;
+  Json known = tabular ? tabular_configuration_json({}).at("hyperparameters")
+                       : settings_json(default_setting(algorithm), network);
   known.erase("robbins_monro");
   Options options;
   const bool has_module = !settings.value("/network", Json()).is_null();

@@ -50,6 +50,9 @@ void add_option(CLI::App& command, const SettingField& field, const std::string&
     add(std::optional<bool>(), "true|false");
   } else if (std::holds_alternative<std::vector<int>*>(field.value)) {
     add(std::optional<std::string>(), "WIDTHS");
+  } else if (auto* const* schedule = std::get_if<std::string*>(&field.value)) {
+    add(std::optional<std::string>(), "SCHEDULE");
+    command.get_option(option_name(field.name))->default_str(**schedule);
   } else {
     add(std::optional<std::string>(),
         fmt::format("{}", fmt::join(std::get<ChoiceField>(field.value).names, "|")).c_str());
@@ -69,6 +72,8 @@ void assign(const SettingField& field, const GivenSetting& given) {
     **truth = *std::get<std::optional<bool>>(given);
   } else if (auto* const* widths = std::get_if<std::vector<int>*>(&field.value)) {
     **widths = parse_widths(*std::get<std::optional<std::string>>(given), option_name(field.name));
+  } else if (auto* const* schedule = std::get_if<std::string*>(&field.value)) {
+    **schedule = *std::get<std::optional<std::string>>(given);
   } else {
     choose_by_name(std::get<ChoiceField>(field.value), option_name(field.name),
                    *std::get<std::optional<std::string>>(given));
@@ -90,6 +95,13 @@ void add_rule_options(CLI::App& command, GivenSettings& given) {
   NetworkSpec network;
   for (const SettingField& field : fields_of(network))
     add_option(command, field, std::string(field.description), given);
+}
+
+void add_table_rule_options(CLI::App& command, GivenSettings& given) {
+  command.option_defaults()->group("Algorithm");
+  TdSetting setting;
+  for (const SettingField& field : fields_of(setting)) add_option(command, field, std::string(field.description), given);
+  command.get_option("--gamma")->default_str(fmt::format("{}", setting.gamma));
 }
 
 void apply_rule_options(const GivenSettings& given, RunConfiguration& c) {

@@ -24,6 +24,9 @@ using GivenSettings = std::map<std::string, GivenSetting, std::less<>>;
 // Adds the options to `command`; values land in `given`, which must outlive it.
 void add_rule_options(CLI::App& command, GivenSettings& given);
 
+// The same for Q-learning and SARSA, whose settings no network has.
+void add_table_rule_options(CLI::App& command, GivenSettings& given);
+
 // Puts what was given into the configuration's rule and network. Throws UsageError for a setting that the rule does not
 // have and for an unknown choice.
 void apply_rule_options(const GivenSettings& given, RunConfiguration& configuration);

@@ -52,7 +52,7 @@ Policy RunOutputs::policy_of(std::span<const float> parameters) const {
   const RunConfiguration& c = configuration_;
   const std::span<const float> acting = parameters.first(NetworkLayout(c.network).acting_count);
   std::optional<bool> dueling;
-  if (!samples_actions(c)) dueling = exploration_of(c.rule, c.environments).dueling;
+  if (!samples_actions(c) && !c.network.is_table()) dueling = exploration_of(c.rule, c.environments).dueling;
   return {.environment = c.environment,
           .network = c.network,
           .parameters = {acting.begin(), acting.end()},

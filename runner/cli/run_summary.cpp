@@ -20,14 +20,9 @@ std::string shell_word(const std::string& word) {
 }
 
 std::string return_text(const TrainingResult& result) {
-  const auto evaluated = [](const Evaluation& evaluation, const char* which) {
-    const int decimals = return_decimals(evaluation.mean());
-    return fmt::format("{:.{}f} +- {:.{}f} ({} evaluation, {} episodes){}", evaluation.mean(), decimals,
-                       evaluation.standard_error(), decimals, which, evaluation.returns.size(), info_text(evaluation));
-  };
-  if (result.final_evaluation) return evaluated(*result.final_evaluation, "final");
+  if (result.final_evaluation) return evaluation_text(*result.final_evaluation, "final");
   if (!result.curve.empty()) {
-    if (const auto& last = result.curve.back().evaluation) return evaluated(*last, "last");
+    if (const auto& last = result.curve.back().evaluation) return evaluation_text(*last, "last");
   }
   constexpr long kEnoughEpisodes = 20;
   long episodes = 0;
@@ -52,6 +47,10 @@ std::string target_text(const RunConfiguration& c, const TrainingResult& result)
 }
 
 std::string network_text(const NetworkSpec& network) {
+  if (network.is_table()) {
+    return fmt::format("{} states x {} actions{}", network.table_states, network.head_size,
+                       network.masked ? ", action masks" : "");
+  }
   const NetworkLayout layout(network);
   if (network.module != nullptr) {
     return fmt::format("{}, {} parameters{}", shell_word(network.module->description().name), layout.parameter_count,
@@ -85,6 +84,12 @@ std::string info_text(const Evaluation& evaluation) {
   std::string text;
   for (const auto& [key, mean] : evaluation.info) text += fmt::format(", {} {}", key, return_figure(mean));
   return text;
+}
+
+std::string evaluation_text(const Evaluation& evaluation, const char* which) {
+  const int decimals = return_decimals(evaluation.mean());
+  return fmt::format("{:.{}f} +- {:.{}f} ({} evaluation, {} episodes){}", evaluation.mean(), decimals,
+                     evaluation.standard_error(), decimals, which, evaluation.returns.size(), info_text(evaluation));
 }
 
 std::string command_text(const std::vector<std::string>& arguments) {

@@ -21,6 +21,9 @@ void print_shares(const Accounting& accounting);
 // Prints the names of the output files that were asked for and exist.
 void print_files(const std::vector<std::filesystem::path>& files);
 
+// The mean return and its standard error. `which` names the evaluation, such as "final".
+std::string evaluation_text(const Evaluation& evaluation, const char* which);
+
 // The text ", KEY MEAN" for each key of --log-info.
 std::string info_text(const Evaluation& evaluation);
 

@@ -4,6 +4,8 @@
 
 #include <cstdio>
 
+#include "envs/runtime/simulator_entry.hpp"
+#include "envs/tabular/registry.hpp"
 #include "parallel/host/topology.hpp"
 #include "parallel/transport/worker_died.hpp"
 #include "runner/cli/commands.hpp"
@@ -12,7 +14,9 @@
 #include "runner/cli/run_summary.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/launch/mpi_launch.hpp"
+#include "runner/loop/target_return.hpp"
 #include "runner/process/interrupt.hpp"
+#include "runner/tabular/greedy_policy.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
 #include "runner/tabular/tabular_record.hpp"
 
@@ -35,10 +39,22 @@ void print_summary(const TabularConfiguration& c, const TabularResult& result) {
   fmt::print("\n");
 }
 
+void print_return(const TabularConfiguration& c, const TabularResult& result, const std::optional<Evaluation>& final) {
+  if (final) fmt::print("  return      {}\n", evaluation_text(*final, "final"));
+  if (final && table_time_limit(c.environment) == 0) {
+    fmt::print("              of at most {} steps each\n", kLongestTableEpisode);
+  }
+  if (!c.stop_at_return) return;
+  const bool held = result.evaluations_at_target >= kEvaluationsInARow;
+  const std::string outcome = held ? "held" : fmt::format("not reached by {} evaluations in a row,", kEvaluationsInARow);
+  fmt::print("  target      {} {} after {} steps\n", *c.stop_at_return, outcome, result.steps);
+}
+
 void check_outputs(const TabularOptions& options) {
   const std::filesystem::path& checkpoint = options.base.checkpoint.file;
 
   if (!options.record.empty()) check_writable(options.record);
+  if (!options.save_policy.empty()) check_writable(options.save_policy);
   if (!checkpoint.empty()) check_writable(checkpoint);
 }
 
@@ -66,10 +82,15 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
     std::fputs(line.c_str(), stderr);
   };
   OutputErrors errors;
+  std::optional<Evaluation> final_evaluation;
   const auto keep = [&](const TabularResult& result) {
     errors = result.output_errors;
+    const GreedyPolicy greedy(configuration);
+    if (!options.save_policy.empty()) errors.attempt([&] { save_policy(options.save_policy, greedy.of(result.values)); });
+    if (configuration.final_episodes > 0) final_evaluation = greedy.evaluate(result.values, EvaluationPurpose::kFinal);
     if (options.record.empty()) return;
     Json record = tabular_record_json(command_text(arguments), configuration, describe_machine(), result);
+    if (final_evaluation) record["final_evaluation"] = final_evaluation_json(*final_evaluation, EvaluationAction::kMean);
     contention.add_to(record);
     errors.attempt([&] { write_file_atomically(options.record, text_of(record)); });
   };
@@ -84,8 +105,9 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
   errors.throw_if_any();
   if (options.progress != ProgressStyle::kNone) {
     print_summary(configuration, *result);
+    print_return(configuration, *result, final_evaluation);
     contention.print();
-    print_files({options.record, configuration.checkpoint.file});
+    print_files({options.record, options.save_policy, configuration.checkpoint.file});
   }
   return result->interrupted ? kExitInterrupted : 0;
 }

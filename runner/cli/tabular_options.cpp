@@ -21,7 +21,7 @@ void add_run_options(CLI::App& command, TabularOptions& o) {
   command.get_help_ptr()->group(kRunGroup);
   command.option_defaults()->group(kRunGroup);
   add_value(command, "--algorithm", o.algorithm, "NAME", "q-learning or sarsa");
-  add_value(command, "--env", o.base.environment, "NAME", "table (see prl list)");
+  add_value(command, "--env", o.base.environment, "NAME", "a table of prl list; gym:ID; py:FILE:CALLABLE");
   add_value(command, "--steps", o.steps, kCount, "steps or sampled transitions of all workers");
 }
 
@@ -32,7 +32,8 @@ void add_mode_options(CLI::App& command, TabularOptions& o) {
   add_value(command, "--workers", c.workers, kCount, "threads, processes or MPI ranks");
   add_choice<Experience>(command, "--experience", c.experience,
                          {{"agents", Experience::kAgents}, {"model", Experience::kModel}, {"pool", Experience::kPool}},
-                         "epsilon-greedy agents, uniform samples of the model, or samples of a fixed pool [agents]");
+                         "epsilon-greedy agents, uniform samples of the model, or samples of a fixed pool; the value "
+                         "rollouts has options of its own [agents]");
   std::vector<std::pair<std::string, TableAgreement>> agreements;
   for (const TableAgreement known : kTableAgreements) agreements.emplace_back(name_of(known), known);
   add_choice<TableAgreement>(
@@ -77,6 +78,10 @@ void add_output_options(CLI::App& command, TabularOptions& o) {
   command.option_defaults()->group(kOutputGroup);
   add_value(command, "--look-every", o.look_every, kCount, "steps between evaluations of ||Q - Q*||");
   add_value(command, "--stop-at-error", o.base.stop_at_error, kReal, "stop once ||Q - Q*|| is at most X; 0 for never");
+  add_value(command, "--stop-at-return", o.base.stop_at_return, kReal,
+            "play the greedy policy in each evaluation, and stop once five in a row have reached X");
+  add_value(command, "--final-episodes", o.base.final_episodes, kCount, "episodes of the greedy policy at the end");
+  add_value(command, "--save-policy", o.save_policy, "FILE", "write the trained table")->check(file_name());
   TabularCheckpointSetting& checkpoint = o.base.checkpoint;
   add_value(command, "--checkpoint-every", checkpoint.every_looks, kCount,
             "evaluations between checkpoints; 0 for none");

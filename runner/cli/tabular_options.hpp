@@ -32,6 +32,7 @@ struct TabularOptions {
   std::string config_file;
   std::filesystem::path record;
   ProgressStyle progress = ProgressStyle::kAuto;
+  std::filesystem::path save_policy = {};
 };
 
 // Adds the options to `command`; values land in `options`, which must outlive it.

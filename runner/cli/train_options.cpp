@@ -20,6 +20,7 @@
 #include "runner/cli/option_values.hpp"
 #include "runner/cli/preset_warnings.hpp"
 #include "runner/cli/shared_options.hpp"
+#include "runner/cli/table_rollout_options.hpp"
 #include "runner/config/keyword_arguments.hpp"
 #include "runner/config/sb3_keywords.hpp"
 #include "runner/config/spelling.hpp"
@@ -27,6 +28,7 @@
 #include "runner/io/trained_space.hpp"
 #include "runner/loop/target_return.hpp"
 #include "runner/process/mpi_job.hpp"
+#include "runner/tabular/tabular_cells.hpp"
 
 namespace prl {
 namespace {
@@ -209,6 +211,10 @@ void set_length(const TrainOptions& options, RulePreset preset, const Environmen
                                  c.algorithm(), c.environment));
   }
   preset.setting = c.rule;
+  // A table's round is rounded up to whole steps, so that any number of environments will do.
+  if (options.table && c.environments > 0) {
+    preset.steps_per_round = ((preset.steps_per_round - 1) / c.environments + 1) * c.environments;
+  }
   // A preset may have rounds of a single step.
   preset.steps_per_round = options.steps_per_round.value_or(
       preset.environments > 0 ? std::max(preset.steps_per_round, c.environments) : preset.steps_per_round);
@@ -226,7 +232,7 @@ void set_length(const TrainOptions& options, RulePreset preset, const Environmen
     require_length("--rounds", *options.rounds, kMostSteps / c.steps_per_round);
     c.rounds = *options.rounds;
   } else {
-    const long all = options.steps.value_or(kDefaultSteps);
+    const long all = options.steps.value_or(options.table ? kDefaultTableSteps : kDefaultSteps);
     require_length("--steps", all, kMostSteps);
     c.rounds = (all - 1) / c.steps_per_round + 1;
   }
@@ -299,9 +305,13 @@ long steps_per_round(const RulePreset& preset, const EnvironmentInfo& environmen
 void add_train_options(CLI::App& command, TrainOptions& options) {
   add_run_options(command, options);
   add_mode_options(command, options);
-  add_rule_options(command, options.settings);
-  add_sb3_options(command, options.sb3);
-  add_cleanrl_options(command, options.cleanrl);
+  if (options.table) {
+    add_table_rollout_options(command, options);
+  } else {
+    add_rule_options(command, options.settings);
+    add_sb3_options(command, options.sb3);
+    add_cleanrl_options(command, options.cleanrl);
+  }
   add_output_options(command, options);
   add_shared_options(command, options, options.base.seed, options.base.merge_rate);
   accept_usual_spellings(command);
@@ -314,7 +324,7 @@ void add_train_options(CLI::App& command, TrainOptions& options) {
 RunConfiguration configure(const TrainOptions& typed) {
   TrainOptions options = without_shorthand(typed);
   RunConfiguration c = options.base;
-  const auto names = rule_names();
+  const auto names = options.table ? tabular_rule_names() : rule_names();
   if (std::find(names.begin(), names.end(), options.algorithm) == names.end()) {
     throw UsageError(unknown_name("--algorithm", options.algorithm, algorithm_names()));
   }
@@ -325,6 +335,7 @@ RunConfiguration configure(const TrainOptions& typed) {
   if (!options.save_best_policy.empty() && c.evaluation.every_rounds == 0 && c.evaluation.final_episodes == 0) {
     throw UsageError("--save-best-policy needs evaluations: give --evaluate-every");
   }
+  if (options.table) check_table_rollout_options(options);
   if (c.auto_workers) check_auto_workers(options);
   check_module_options(options);
   const auto trained_spaces = trained_spaces_of(c);
@@ -334,6 +345,7 @@ RunConfiguration configure(const TrainOptions& typed) {
   if (c.environment_options.images == "auto") c.environment_options.images = images_beside(options);
   c.environment_options.describing_index = describing_index(c);
   c.environment_options.seed = c.seed;
+  c.environment_options.table = options.table;
   c.opened_environment = open_environment(c.environment, c.environment_options);
   const EnvironmentInfo info = c.opened_environment->info();
   c.warnings.insert(c.warnings.end(), info.warnings.begin(), info.warnings.end());
@@ -359,8 +371,10 @@ RunConfiguration configure(const TrainOptions& typed) {
   c.network.device = c.device == Device::kCuda && c.gpu_kernels == GpuKernels::kHost ? Device::kEmulated : c.device;
   // With --collect gpu, --device only chooses the GPU.
   if (c.collect == CollectMode::kGpu) c.network.device = Device::kCpu;
-  translate_train_frequency(options);
-  translate_sb3_options(preset, options, c.warnings);
+  if (!options.table) {
+    translate_train_frequency(options);
+    translate_sb3_options(preset, options, c.warnings);
+  }
   if (options.given.contains("--envs")) {
     c.environments = options.base.environments;
   } else if (preset.environments > 0) {
@@ -381,7 +395,8 @@ RunConfiguration configure(const TrainOptions& typed) {
   const bool own_cpu_policy = c.network.module == nullptr && (!info.image || c.network.device == Device::kCpu);
   c.evaluation.shared = own_cpu_policy && !options.given.contains("--evaluation-threads");
   set_length(options, preset, info, c);
-  apply_cleanrl_options(preset, options, c);
+  if (!options.table) apply_cleanrl_options(preset, options, c);
+  if (options.table) evaluate_table_for_target(options, c);
   const ModeDescriptor mode = mode_of(c);
   c.learner_threads = mode.learner_threads;
   c.shards = options.shards.value_or(mode.default_shards);

@@ -22,6 +22,7 @@ class App;
 namespace prl {
 
 inline constexpr long kDefaultSteps = 100'000;
+inline constexpr long kDefaultTableSteps = 200'000;
 
 // As given. An empty optional leaves the preset's value.
 struct TrainOptions {
@@ -51,6 +52,7 @@ struct TrainOptions {
   std::vector<std::string> parsed_words = {};  // the command line with the options of --config and --resume
   std::set<std::string> written = {};          // the names that the user chose for options (option_sources.hpp)
   CleanRlOptions cleanrl = {};
+  bool table = false;  // the algorithm is Q-learning or SARSA; set before add_train_options()
 };
 
 // Of all environments together; of whole episodes, the most that they can take.

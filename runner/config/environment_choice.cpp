@@ -11,6 +11,7 @@
 #include "envs/multi_agent/simple_spread.hpp"
 #include "envs/runtime/simulator_entry.hpp"
 #include "envs/tabular/registry.hpp"
+#include "envs/tabular/table_backend.hpp"
 #include "runner/config/keyword_arguments.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/config/validation_parts.hpp"
@@ -23,6 +24,7 @@ SimulatorBackend backend_of(const std::string& name, const EnvironmentOptions& o
   try {
     if (const MujocoTask* task = find_mujoco_task(name)) return mujoco_backend(*task);
     if (name == SimpleSpread::kName) return simple_spread_backend();
+    if (is_table_name(name)) return table_backend(name);
     const char* const texts = "--env, --env-arg, --log-info or --ignore-keys";
     require_utf8(texts, name, options.arguments);
     require_utf8(texts, options.ignored_keys, options.info_keys);
@@ -40,7 +42,8 @@ SimulatorBackend backend_of(const std::string& name, const EnvironmentOptions& o
                                 .observation_order = options.observation_order,
                                 .autoreset = options.autoreset,
                                 .seed = options.seed,
-                                .time_limit = options.max_episode_steps};
+                                .time_limit = options.max_episode_steps,
+                                .table = options.table};
     return python_backend(request, stop_requested());
   } catch (const EnvironmentError& error) {
     throw UnusableEnvironment(fmt::format("{}: {}", name, error.what()));
@@ -75,6 +78,25 @@ const EnvironmentEntry& known_environment(const std::string& name) {
   throw UsageError(fmt::format("--env '{}' is unknown: {}", name, hint));
 }
 
+std::string why_no_table(const std::string& name) {
+  std::string hint = fmt::format("For Gymnasium's, give --env gym:{}", name);
+  if (name.find(".py:") != std::string::npos) hint = fmt::format("For a Python file, give --env py:{}", name);
+  if (std::ranges::count(environment_names(), name) > 0 || is_atari_game(name)) {
+    hint = "Its observations need a network: give --algorithm dqn, or ppo for continuous actions";
+  }
+  const std::string without_version = name.substr(0, name.rfind("-v"));
+  for (const TableInfo& table : tables()) {
+    if (table.name.starts_with(without_version + "-v") && !table.name.ends_with("-dry")) {
+      hint = fmt::format("Did you mean {}?", table.name);
+    }
+  }
+  return fmt::format(
+      "--env '{}' is no table: give one of those that prl list calls tables, a gym: or py: environment with discrete "
+      "spaces, or RandomMdp-S<states>-A<actions>[-seed<n>] with at least 4 states and at most 100000 pairs of state "
+      "and action. {}",
+      name, hint);
+}
+
 bool same_environment(const std::string& a, const std::string& b) {
   if (a == b) return true;
   if (!a.starts_with("py:") || !b.starts_with("py:") || a.substr(a.rfind(':')) != b.substr(b.rfind(':'))) return false;
@@ -94,7 +116,8 @@ std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name
   require(options.max_episode_steps >= 0, "--max-episode-steps is negative: give a number of steps");
   require(options.evaluation_instances >= 0, "--evaluation-instances is negative: give a number of instances");
   const bool python = is_hosted(name);
-  const bool simulated = python || find_mujoco_task(name) != nullptr || name == SimpleSpread::kName;
+  if (options.table && !is_python_environment(name) && !is_table_name(name)) throw UsageError(why_no_table(name));
+  const bool simulated = python || options.table || find_mujoco_task(name) != nullptr || name == SimpleSpread::kName;
   const EnvironmentEntry* built_in = simulated ? nullptr : &known_environment(name);
   for (const auto& [option, given] : {std::pair{"--env-arg", !options.arguments.empty()},
                                       {"--rescale-actions", options.rescale_actions},

@@ -33,6 +33,7 @@ struct EnvironmentOptions {
   std::string autoreset = "auto";
   int evaluation_instances = 0;  // the most in one interpreter; 0: no more than in training
   std::uint64_t seed = 0;        // the run's seed
+  bool table = false;            // observations are wanted as indices of states
 
   // The arguments sorted by key, with the last value of each. Throws UsageError.
   std::vector<std::string> keyword_arguments() const;
@@ -43,6 +44,9 @@ std::vector<std::string> environment_names();
 
 // The built-in environment of that name; throws UsageError with the nearest name.
 const EnvironmentEntry& known_environment(const std::string& name);
+
+// Says that a table cannot learn this environment, and what can.
+std::string why_no_table(const std::string& name);
 
 // Whether both names are of one environment, such as py:env.py:Env and py:./env.py:Env.
 bool same_environment(const std::string& a, const std::string& b);

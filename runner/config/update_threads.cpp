@@ -36,6 +36,7 @@ bool has_dominant_network(const RunConfiguration& c) {
 }  // namespace
 
 std::string_view why_passes_are_whole(const RunConfiguration& c) {
+  if (c.network.is_table()) return "a table learns from one transition after the other";
   if (c.network.module != nullptr) return "threads cannot divide the passes of your own module";
   if (c.network.device != Device::kCpu) return "the GPU computes the gradients";
   if (c.network.recurrent) return "threads cannot divide the passes of an LSTM";

@@ -28,6 +28,7 @@ constexpr const char* kTypedFormat = "prl-policy-3";
 constexpr const char* kBranchedFormat = "prl-policy-4";
 constexpr const char* kModuleFormat = "prl-policy-5";
 constexpr const char* kRawColumnsFormat = "prl-policy-6";
+constexpr const char* kTableFormat = "prl-policy-7";
 constexpr std::size_t kLongestHeader = 1 << 22;
 
 [[noreturn]] void refuse(const std::filesystem::path& path, const std::string& why) {
@@ -69,6 +70,9 @@ NetworkSpec network_from(const std::filesystem::path& path, const nlohmann::json
   if (json.contains("network")) {
     network.hidden.clear();
     network.module = read_module(path, json.at("network"));
+  } else if (json.contains("table_states")) {
+    network.hidden.clear();
+    network.table_states = json.at("table_states").get<int>();
   } else {
     read_layers(json, network);
   }
@@ -140,6 +144,9 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
   if (network.module != nullptr) {
     header.update({{"format", format_with(*network.module)},
                    {"network", stored_module_json(network.module->description())}});
+  }
+  if (network.is_table()) header.update({{"format", kTableFormat}, {"table_states", network.table_states}});
+  if (network.module != nullptr || network.is_table()) {
     for (const char* const of_layers : {"hidden", "trunk", "activation"}) header.erase(of_layers);
   }
   if (network.sde) header["sde"] = true;
@@ -209,6 +216,7 @@ Policy load_policy(const std::filesystem::path& path) {
     if (needs_third_format(policy)) format = kTypedFormat;
     if (needs_fourth_format(policy.network)) format = kBranchedFormat;
     if (policy.network.module != nullptr) format = format_with(*policy.network.module);
+    if (policy.network.is_table()) format = kTableFormat;
     if (header.contains("evaluation_return")) policy.evaluation_return = header.at("evaluation_return").get<double>();
     if (header.at("format") != format) refuse(path, "is no policy of this format");
     policy.environment = header.at("environment").get<std::string>();

@@ -5,6 +5,7 @@
 // layers of the heads. prl-policy-5 has a user's module as "network" in place of the layers (stored_module.hpp), and its
 // constants follow the parameters. `checksum` is the digest of the saved parameters; released files have none.
 // prl-policy-6 is prl-policy-5 with raw columns, which an older reader would normalise.
+// prl-policy-7 has "table_states" in place of the layers, and its parameters are Q, [table_states][head_size].
 #pragma once
 
 #include <filesystem>

@@ -31,6 +31,7 @@ Json value_json(const SettingField& field) {
   if (auto* const* count = std::get_if<int*>(&field.value)) return **count;
   if (auto* const* truth = std::get_if<bool*>(&field.value)) return **truth;
   if (auto* const* widths = std::get_if<std::vector<int>*>(&field.value)) return **widths;
+  if (auto* const* schedule = std::get_if<std::string*>(&field.value)) return **schedule;
   const auto& choice = std::get<ChoiceField>(field.value);
   return std::string(choice.names[choice.index()]);
 }
@@ -98,13 +99,6 @@ Json first_episode_json(double solved_return, const std::optional<FirstEpisodeAb
   return {{"return", solved_return},
           {"steps", first ? Json(first->steps) : Json(nullptr)},
           {"seconds", first ? Json(first->seconds) : Json(nullptr)}};
-}
-
-Json target_json(double target, const CurvePoint* held) {
-  return {{"return", target},
-          {"held", held != nullptr},
-          {"steps", held != nullptr ? Json(held->steps) : Json(nullptr)},
-          {"seconds", held != nullptr ? Json(held->seconds) : Json(nullptr)}};
 }
 
 Json module_json(const PythonModule& module, const ModeDescriptor& mode) {
@@ -277,6 +271,23 @@ Json warnings_json(bool oversubscribed, int workers, const Machine& machine) {
   return json;
 }
 
+Json target_json(double target, const CurvePoint* held) {
+  return {{"return", target},
+          {"held", held != nullptr},
+          {"steps", held != nullptr ? Json(held->steps) : Json(nullptr)},
+          {"seconds", held != nullptr ? Json(held->seconds) : Json(nullptr)}};
+}
+
+Json final_evaluation_json(const Evaluation& evaluation, EvaluationAction action) {
+  Json json = {{"episodes", evaluation.returns.size()},
+               {"action", name_of(action)},
+               {"mean", evaluation.mean()},
+               {"standard_error", evaluation.standard_error()},
+               {"returns", evaluation.returns}};
+  if (!evaluation.info.empty()) json["info"] = evaluation.info;
+  return json;
+}
+
 Json record_header(const std::string& command, Json configuration, const Machine& machine) {
   return {{"schema_version", kSchemaVersion},
           {"kind", "train"},
@@ -335,13 +346,8 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
   json["curve"] = curve_json(result.curve);
   if (mode.evaluates_average && !result.disagreement_includes_statistics) json["disagreement_of"] = "weights";
   json["diagnostics"] = result.diagnostics.json();
-  if (result.final_evaluation) {
-    json["final_evaluation"] = {{"episodes", result.final_evaluation->returns.size()},
-                                {"action", name_of(c.evaluation.action)},
-                                {"mean", result.final_evaluation->mean()},
-                                {"standard_error", result.final_evaluation->standard_error()},
-                                {"returns", result.final_evaluation->returns}};
-    if (!result.final_evaluation->info.empty()) json["final_evaluation"]["info"] = result.final_evaluation->info;
+  if (const auto& evaluation = result.final_evaluation) {
+    json["final_evaluation"] = final_evaluation_json(*evaluation, c.evaluation.action);
   }
   json["parameters_digest"] = result.parameters_digest;
   json["oversubscribed"] = c.oversubscribed(machine);

@@ -40,4 +40,9 @@ Json record_header(const std::string& command, Json configuration, const Machine
 Json record_json(const std::string& command, const RunConfiguration& configuration, const Machine& machine,
                  const TrainingResult& result);
 
+// `held` is the point at which the run held its target, or null.
+Json target_json(double target, const CurvePoint* held);
+
+Json final_evaluation_json(const Evaluation& evaluation, EvaluationAction action);
+
 }  // namespace prl

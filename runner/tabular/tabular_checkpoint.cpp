@@ -42,16 +42,21 @@ Json measured_json(const TabularResult& result) {
   for (const TabularPoint& point : result.curve) {
     const Json disagreement = point.disagreement ? Json(*point.disagreement) : Json(nullptr);
     json["curve"].push_back({point.steps, point.seconds, point.error, disagreement, point.look});
+    if (point.greedy_return) json["greedy_returns"][std::to_string(point.look)] = *point.greedy_return;
   }
   return json;
 }
 
 TabularResult measured_from(const Json& json) {
   TabularResult result;
+  const Json returns = json.value("greedy_returns", Json::object());
   for (const Json& entry : json.at("curve")) {
     TabularPoint point{entry.at(0).get<std::uint64_t>(), entry.at(1).get<double>(), entry.at(2).get<double>(), {}};
     if (!entry.at(3).is_null()) point.disagreement = entry.at(3).get<double>();
     point.look = entry.size() > 4 ? entry.at(4).get<long>() : result.looks() + 1;
+    if (const std::string look = std::to_string(point.look); returns.contains(look)) {
+      point.greedy_return = returns.at(look).get<double>();
+    }
     result.curve.push_back(point);
   }
   // The first release saved only at a point of the curve.
@@ -82,6 +87,11 @@ void write_after(const TabularParts& parts, std::uint64_t steps, double seconds,
                   {"record_points", c.record_points},
                   {"checkpoint_every", c.checkpoint.every_looks}});
   Json measured = measured_json(parts.result);
+  if (c.final_episodes != TabularConfiguration().final_episodes) options["final_episodes"] = c.final_episodes;
+  if (c.stop_at_return) {
+    options["stop_at_return"] = *c.stop_at_return;
+    measured["evaluations_at_target"] = parts.result.evaluations_at_target;
+  }
   measured.update({{"steps", steps}, {"seconds", seconds}});
   // A signal brings an evaluation that the uncut run does not have, so that one must not end the run.
   measured["reached"] = parts.result.reached && !parts.stop.load();
@@ -114,6 +124,13 @@ TabularCheckpoint::TabularCheckpoint(const TabularConfiguration& c) : file_("--r
   file_.read_header([this](const Json& header) { reached_ = measured_from(header.at("measured")); });
   const bool near_enough = !reached_.curve.empty() && reached_.curve.back().error <= c.stop_at_error;
   reached_.reached = reached_.reached && c.stop_at_error > 0.0 && near_enough;
+  file_.read_header([&](const Json& header) {
+    // Evaluations that reached the saved target also count for a lower one.
+    const Json saved_target = header.value("options", Json::object()).value("stop_at_return", Json());
+    if (!c.stop_at_return || saved_target.is_null() || *c.stop_at_return > saved_target.get<double>()) return;
+    reached_.evaluations_at_target = header.at("measured").at("evaluations_at_target").get<int>();
+  });
+  if (reached_.evaluations_at_target >= kEvaluationsInARow) reached_.reached = true;
   if (reached_.steps > c.steps) {
     throw UsageError(
         fmt::format("{} has {} steps, and --steps is {}: give more", file_.source(), reached_.steps, c.steps));

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <cmath>
+
 #include "envs/tabular/registry.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/tabular/tabular_cells.hpp"
@@ -84,11 +86,7 @@ void validate(const TabularConfiguration& c) {
   require(mode.why_not.empty(),
           fmt::format("--algorithm {} --collect {} --experience {} --agreement {}: {}", name_of(c.setting.rule),
                       name_of(c.collect), name_of(c.experience), name_of(c.agreement), mode.why_not));
-  require(is_table_name(c.environment),
-          fmt::format("--env '{}' is no table: give one of those that prl list calls tables, or "
-                      "RandomMdp-S<states>-A<actions>[-seed<n>] with at least 4 states and at most 100000 pairs of "
-                      "state and action",
-                      c.environment));
+  require(is_table_name(c.environment), why_no_table(c.environment));
   require_between("workers", c.workers, 1, 1024);
   require(
       !mode.one_worker || c.workers == 1,
@@ -101,6 +99,8 @@ void validate(const TabularConfiguration& c) {
       fmt::format("--gamma is {}: Q* is found by value iteration; give a number from 0 to below 1", c.setting.gamma));
   require(c.stop_at_error >= 0.0, fmt::format("--stop-at-error is {}: give 0 (never) or more", c.stop_at_error));
   require(c.setting.walk.episode_limit >= 0, "--episode-limit is negative: give 0 (none) or a number of steps");
+  require(c.final_episodes >= 0, "--final-episodes is negative: give 0 (none) or more");
+  require(std::isfinite(c.stop_at_return.value_or(0.0)), "--stop-at-return needs a finite number");
   validate_server(c, mode);
   validate_agents(c);
   validate_checkpoints(c, mode);

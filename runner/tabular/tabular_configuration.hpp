@@ -62,6 +62,8 @@ struct TabularConfiguration {
   double stop_at_error = 0.0;  // 0: never
   TabularCheckpointSetting checkpoint;
   int record_points = kRecordPoints;
+  int final_episodes = 100;                   // that the greedy policy plays at the end
+  std::optional<double> stop_at_return = {};  // the run ends once the greedy policy holds it
 
   bool oversubscribed(int usable_cores) const {
     return workers > usable_cores && step_cost.kind != StepCost::Kind::kWait;

@@ -10,6 +10,8 @@
 #include "envs/tabular/transition_table.hpp"
 #include "parallel/tabular/table_storage.hpp"
 #include "runner/loop/curve_limit.hpp"
+#include "runner/loop/target_return.hpp"
+#include "runner/tabular/greedy_policy.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 #include "runner/tabular/tabular_run.hpp"
 
@@ -29,7 +31,10 @@ class TableLooker {
         result_(result),
         seconds_before_(result.seconds),
         total_seconds_before_(result.total_seconds),
-        seen_(q.size()) {}
+        seen_(q.size()),
+        stop_at_return_(configuration.stop_at_return) {
+    if (stop_at_return_) greedy_.emplace(configuration);
+  }
 
   // `seconds` are this process's. Returns whether the run has come as near as was asked for.
   bool look(std::uint64_t steps, double seconds) {
@@ -37,15 +42,24 @@ class TableLooker {
     for (std::size_t i = 0; i < seen_.size(); ++i) seen_[i] = RelaxedCells::load(q_[i]);
     const double error = largest_error(seen_, result_.goal.optimum.q, result_.goal.pairs);
     result_.curve.push_back({steps, seconds_before_ + seconds, error, result_.disagreement, result_.looks() + 1});
+    if (greedy_) play_greedy_policy();
     limit_curve(result_, record_points_);
     result_.total_seconds = total_seconds_before_ + result_.start_up_seconds + seconds;
     listener_(result_.curve.back());
     result_.look_seconds += monotonic_seconds() - start_seconds;
     result_.reached = stop_at_error_ > 0.0 && error <= stop_at_error_;
+    if (result_.evaluations_at_target >= kEvaluationsInARow) result_.reached = true;
     return result_.reached;
   }
 
  private:
+  void play_greedy_policy() {
+    const std::optional<Evaluation> evaluation = greedy_->evaluate(seen_, EvaluationPurpose::kCurve);
+    if (!evaluation) return;
+    result_.curve.back().greedy_return = evaluation->mean();
+    result_.evaluations_at_target = evaluation->mean() >= *stop_at_return_ ? result_.evaluations_at_target + 1 : 0;
+  }
+
   double stop_at_error_;
   int record_points_;
   const LookListener& listener_;
@@ -54,6 +68,8 @@ class TableLooker {
   double seconds_before_;  // of a run that goes on
   double total_seconds_before_;
   std::vector<double> seen_;
+  std::optional<double> stop_at_return_;
+  std::optional<GreedyPolicy> greedy_;
 };
 
 class MpiSession;

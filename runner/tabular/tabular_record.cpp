@@ -2,6 +2,7 @@
 
 #include "runner/config/core_demand.hpp"
 #include "runner/io/placement.hpp"
+#include "runner/loop/target_return.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
 namespace prl {
@@ -82,12 +83,19 @@ Json tabular_record_json(const std::string& command, const TabularConfiguration&
   for (const TabularPoint& point : result.curve) {
     Json entry = {{"steps", point.steps}, {"seconds", point.seconds}, {"error", point.error}};
     if (point.disagreement) entry["disagreement"] = *point.disagreement;
+    if (point.greedy_return) entry["evaluation_return"] = *point.greedy_return;
     json["curve"].push_back(std::move(entry));
   }
   if (result.disagreement) json["disagreement"] = *result.disagreement;
   json["error"] = result.error;
   json["own_error"] = result.own_error;
   if (result.faults) json["faults"] = {{"ended", result.faults->ended}, {"replaced", result.faults->replaced}};
+  if (c.stop_at_return) {
+    CurvePoint last;
+    last.steps = static_cast<long>(result.steps);
+    last.seconds = result.seconds;
+    json["target"] = target_json(*c.stop_at_return, result.evaluations_at_target >= kEvaluationsInARow ? &last : nullptr);
+  }
   json["reached"] = result.reached;
   json["values_digest"] = result.values_digest;
   add_placement(json, mode_of(c).uses_mpi);

@@ -214,6 +214,7 @@ TabularResult run_here(const TabularConfiguration& c, const std::atomic<bool>& s
   const std::span<const double> values = storage.q;
   const std::string_view bytes(reinterpret_cast<const char*>(values.data()), values.size_bytes());
   result.values_digest = digest_of_bytes({&bytes, 1});
+  result.values.assign(values.begin(), values.end());
   result.interrupted = stop.load();
   result.total_seconds = total_seconds_before + monotonic_seconds() - begin;
   return result;

@@ -23,6 +23,7 @@ struct TabularPoint {
   double error = 0.0;                  // max |Q - Q*| over the pairs that count
   std::optional<double> disagreement;  // as of TabularResult
   long look = 0;                       // from 1
+  std::optional<double> greedy_return = {};  // measured only for --stop-at-return
 };
 
 // What the run's values are held against. Errors are taken over the pairs that can be met: with experience of agents
@@ -55,9 +56,11 @@ struct TabularResult {
   std::optional<double> disagreement;
   std::string values_digest;
   std::optional<FaultCounts> faults;  // of free-running processes, which go on without those that die
-  bool reached = false;               // --stop-at-error
+  bool reached = false;               // --stop-at-error or --stop-at-return
   bool interrupted = false;
   OutputErrors output_errors = {};
+  std::vector<double> values = {};  // the final table
+  int evaluations_at_target = 0;    // how many of the last ones in a row reached --stop-at-return
 
   long looks() const { return curve.empty() ? 0 : curve.back().look; }
   double updates_per_second() const { return seconds > 0.0 ? static_cast<double>(updates) / seconds : 0.0; }

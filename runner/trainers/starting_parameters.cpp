@@ -16,6 +16,7 @@ namespace {
 
 // The tensors of two modules were compared when the run's was opened.
 bool same_layers(const NetworkSpec& a, const NetworkSpec& b) {
+  if (a.is_table() || b.is_table()) return a.table_states == b.table_states;
   if (a.module != nullptr || b.module != nullptr) return a.module != nullptr && b.module != nullptr;
   return a.hidden == b.hidden && a.policy_hidden == b.policy_hidden && a.value_hidden == b.value_hidden &&
          a.shared_trunk == b.shared_trunk && a.activation == b.activation;

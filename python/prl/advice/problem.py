@@ -31,7 +31,9 @@ class Problem:
         for name in sorted(self.names() & {*MODE_OPTIONS, "--learner-threads", *_FILES}):
             raise Error(f"advise makes its own short runs and chooses their modes: leave {name} out")
         if given(self.words).get("--algorithm", "").lower() in TABULAR:
-            raise Error("advise does not support algorithms that learn a table: give one with a network")
+            raise Error(
+                "advise does not support algorithms that learn a table: prl reproduce --env compares their modes"
+            )
 
     def without_length(self) -> Problem:
         return Problem(self.program, tuple(without(self.words, "--steps", "--rounds")))

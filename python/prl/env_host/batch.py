@@ -16,7 +16,6 @@ from prl.env_host.acting import StepAll
 from prl.env_host.actions import action_size, choices_of, head_of, reader_of
 from prl.env_host.description import Description
 from prl.env_host.errors import ContractError
-from prl.env_host.fields import Fields
 from prl.env_host.generator_watch import GeneratorWatch
 from prl.env_host.global_random import LateUseWatch, OnTrial, seeded_reset, warn_of_global_draws
 from prl.env_host.infos import number_of
@@ -45,6 +44,8 @@ class Batch:
         if len({id(getattr(each, "unwrapped", each)) for each in environments}) < len(environments):
             raise ContractError("it returned the same object twice: every call must make a new environment")
         if isinstance(first, World):
+            if setting.table:
+                raise ContractError("a table is for a single agent: give --algorithm ippo or mappo")
             if setting.ignored:
                 raise ContractError("--ignore-keys is for a single agent: wrap the PettingZoo environment instead")
             setting = replace(setting, masks="none", watch_for_masks=False)
@@ -57,7 +58,8 @@ class Batch:
             self._mask_methods[0],
         )
         self._fields = [
-            Fields(each, each.observation_space, found.images, setting.ignored, setting.order) for each in environments
+            found.make_fields(each, each.observation_space, found.images, setting.ignored, setting.order)
+            for each in environments
         ]
         heads = {head_of(each.action_space) for each in environments}
         if len(heads) > 1 or any(fields.parts != found.fields.parts for fields in self._fields):

@@ -32,9 +32,14 @@ class Description:
     parts: str = ""
     vectorised: bool = False
     reset_steps: bool = False
+    table_states: int = 0
 
     def __str__(self) -> str:
         kind, head = head_of(self.action_space)
+        size = self.observation_size
+        if self.table_states:
+            kind = "table"
+            size = self.table_states
         image = (self.image.stack, int(self.image.channels_last), *self.image.shape) if self.image else ()
         bounds = bounds_of(self.action_space)
         if self.rescaled:
@@ -43,7 +48,7 @@ class Description:
         further = [(int(each.channels_last), len(each.shape), *each.shape) for each in self.further_images]
         switches = map(int, (self.reset_steps, self.vectorised, self.nested))
         lines = (
-            (self.observation_size, self.time_limit, kind, *head, "agents", self.agents, *bounds),
+            (size, self.time_limit, kind, *head, "agents", self.agents, *bounds),
             (int(self.truncates_anywhere), int(self.clip_rewards), *image),
             (f"Python {platform.python_version()}, Gymnasium {gymnasium.__version__}{self.software}",),
             (json_of(self.action_space),),

@@ -13,6 +13,7 @@ from prl.env_host.errors import ContractError
 from prl.env_host.fields import Fields, choose_images, has_small_images
 from prl.env_host.masks import MaskWriter, find_masks
 from prl.env_host.setting import Setting
+from prl.env_host.states import StateFields, count_states
 from prl.env_host.warn import wrapper_warnings
 
 # Indices are passed as float32, which holds integers exactly up to this size.
@@ -33,6 +34,8 @@ class Inspection:
     ) -> None:
         observed, actions = spaces
         kind, head = head_of(actions)
+        states = count_states(observed, actions, setting.ignored) if setting.table else 0
+        self.make_fields = StateFields if setting.table else Fields
         may_have_masks = setting.masks == "auto" and kind != "box"
         observation = info = None
         if may_have_masks or (setting.images in ("auto", "flat") and has_small_images(observed, setting.ignored)):
@@ -44,7 +47,7 @@ class Inspection:
             self.mask_source, warning = find_masks(actions, mask_method, observation, info)
         self.masks = None if self.mask_source == "none" else MaskWriter(actions, self.mask_source)
         self.images = choose_images(observed, setting.ignored, setting.images, observation)
-        self.fields = Fields(environment, observed, self.images, setting.ignored, setting.order)
+        self.fields = self.make_fields(environment, observed, self.images, setting.ignored, setting.order)
         for name, size in (("observation", self.fields.size), ("action", sum(head))):
             if not 1 <= size <= LARGEST_SIZE:
                 raise ContractError(f"its {name} space flattens to {size} values: prl takes 1 to {LARGEST_SIZE}")
@@ -62,6 +65,7 @@ class Inspection:
             further_images=tuple(self.fields.images[1:]),
             nested=self.fields.nested,
             parts=self.fields.json(),
+            table_states=states,
         )
 
     def description(self, **changes: Any) -> Description:

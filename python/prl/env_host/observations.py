@@ -28,7 +28,7 @@ def flat_size(space: Any) -> int:
         ) from None
 
 
-def _mismatch(name: str, value: Any, space: Any) -> ContractError:
+def mismatch(name: str, value: Any, space: Any) -> ContractError:
     return ContractError(f"{name} is {' '.join(repr(value).split())[:200]}, which is not in its space {space}")
 
 
@@ -45,7 +45,7 @@ def _array_writer(space: Any, row: NDArray[np.float32], name: str) -> Writer:
                 raise ContractError(f"{name} has shape {array.shape}, but its space has shape {shape}")
             target[...] = array
         except (TypeError, ValueError):
-            raise _mismatch(name, value, space) from None
+            raise mismatch(name, value, space) from None
         if watch and watch.left:
             watch.see(array)
 
@@ -59,9 +59,9 @@ def _one_hot_writer(space: Any, row: NDArray[np.float32], name: str) -> Writer:
         try:
             number = int(value)
         except (TypeError, ValueError, OverflowError):
-            raise _mismatch(name, value, space) from None
+            raise mismatch(name, value, space) from None
         if number != value or not 0 <= number - start < count:
-            raise _mismatch(name, value, space)
+            raise mismatch(name, value, space)
         row.fill(0)
         row[number - start] = 1
 
@@ -76,10 +76,10 @@ def _many_hot_writer(space: Any, row: NDArray[np.float32], name: str) -> Writer:
     def write(value: Any) -> None:
         array = np.asarray(host_array(value))
         if array.shape != counts.shape or array.dtype.kind not in "biuf":
-            raise _mismatch(name, value, space)
+            raise mismatch(name, value, space)
         indices = array - starts
         if not ((indices >= 0) & (indices < counts) & (indices % 1 == 0)).all():
-            raise _mismatch(name, value, space)
+            raise mismatch(name, value, space)
         row.fill(0)
         row[offsets + indices.astype(np.int64)] = 1
 

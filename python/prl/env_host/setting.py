@@ -27,6 +27,7 @@ class Setting:
     watch_for_masks: bool = False
     seed: int = 0  # the run's seed
     time_limit: int = 0  # --max-episode-steps
+    table: bool = False  # an observation is written as the index of its state
 
 
 def split_words(words: Sequence[str]) -> tuple[Setting, Sequence[str]]:
@@ -46,5 +47,6 @@ def split_words(words: Sequence[str]) -> tuple[Setting, Sequence[str]]:
         "--watch-for-masks" in last,
         int(last.get("--seed", 0)),
         int(last.get("--time-limit", 0)),
+        "--table" in last,
     )
     return setting, words[len(own) :]

@@ -16,7 +16,7 @@ from numpy.typing import NDArray
 
 from prl.env_host.actions import action_size, batch_reader_of
 from prl.env_host.errors import ContractError
-from prl.env_host.fields import Part, name_of, required_entry
+from prl.env_host.fields import Part, Path, name_of, required_entry
 from prl.env_host.generator_watch import GeneratorWatch
 from prl.env_host.global_random import LateUseWatch
 from prl.env_host.infos import number_of
@@ -35,6 +35,7 @@ from prl.env_host.shared_batch import (
     TRUNCATED,
     SharedBatch,
 )
+from prl.env_host.states import StateFields
 from prl.env_host.tensors import holds_tensor, on_host
 from prl.env_host.variable_watch import VariableWatch
 from prl.env_host.vec_env import VecEnvAdapter
@@ -57,20 +58,23 @@ def _bytes_of(flags: Any) -> int:
     return int.from_bytes((flags if plain else np.asarray(flags, bool)).tobytes(), "little")
 
 
+def _members_writer(space: Any, writers: Sequence[Writer], name: str) -> Writer:
+    split = Splitter(space, len(writers))
+
+    def write_each(values: Any) -> None:
+        members = split(values)
+        if len(members) != len(writers):
+            raise ContractError(f"{name} has {len(members)} rows for {len(writers)} environments")
+        for write_one, value in zip(writers, members):
+            write_one(value)
+
+    return write_each
+
+
 def _rows_writer(part: Part, rows: NDArray[np.float32]) -> Writer:
     own, name = rows[:, part.begin : part.end], name_of(part.path)
     if type(part.space) not in (spaces.Box, spaces.MultiBinary):
-        writers = [writer_of(part.space, row, name) for row in own]
-        split = Splitter(part.space, len(own))
-
-        def write_each(values: Any) -> None:
-            members = split(values)
-            if len(members) != len(writers):
-                raise ContractError(f"{name} has {len(members)} rows for {len(writers)} environments")
-            for write_one, value in zip(writers, members):
-                write_one(value)
-
-        return write_each
+        return _members_writer(part.space, [writer_of(part.space, row, name) for row in own], name)
     target = part.image.view(own) if part.image else own.reshape(len(own), *part.space.shape)
     shape = target.shape
 
@@ -167,7 +171,12 @@ class VectorBatch:
         count, fields = self._vector.num_envs, self._found.fields
         size = action_size(self._vector.single_action_space)
         shared = SharedBatch(descriptor, count, self._found.row_size, size, len(self._info_keys))
-        self._writers = [(part.path, _rows_writer(part, shared.observations)) for part in fields.parts]
+        self._writers: list[tuple[Path, Writer]]
+        if isinstance(fields, StateFields):
+            of_members = [fields.writer(row) for row in shared.observations]
+            self._writers = [((), _members_writer(fields.space, of_members, name_of(())))]
+        else:
+            self._writers = [(part.path, _rows_writer(part, shared.observations)) for part in fields.parts]
         self._final_writers = [fields.writer(row) for row in shared.final_observations]
         self._commands, self._rewards, self._ends = map(np.asarray, (shared.commands, shared.rewards, shared.ends))
         self._resetting = 0

@@ -1,0 +1,53 @@
+#include <algorithm>
+#include <limits>
+
+#include "algorithms/descriptor.hpp"
+#include "algorithms/temporal_difference/td_learner.hpp"
+
+namespace prl {
+namespace {
+
+template <typename Setting>
+std::vector<RulePreset> table_presets(std::string_view /*environment*/, ActionKind /*actions*/) {
+  RulePreset preset;
+  preset.name = "table";
+  preset.description = "short rollouts, so that the acting table is at most 256 steps old";
+  preset.network.hidden.clear();
+  preset.setting = Setting{};
+  preset.steps_per_round = 256;
+  preset.environments = 16;
+  return {preset};
+}
+
+template <typename Setting>
+Descriptor describe_table(std::string_view name, const Setting& setting) {
+  const EpsilonSchedule epsilon = parse_epsilon(setting.epsilon);
+  const double decay_steps = std::min<double>(epsilon.steps, std::numeric_limits<int>::max());
+  const char* const needs_discrete = "a table has a column for each Discrete action";
+  return {.name = name,
+          .presets = table_presets<Setting>,
+          .make_learner = construct_learner<TdLearner, Setting>,
+          .needs = {.cut_observations = true, .continued_segments = true},
+          .exploration = {.kind = Exploration::kScheduled,
+                          .epsilon_start = static_cast<float>(epsilon.from),
+                          .epsilon_end = static_cast<float>(epsilon.to),
+                          .decay_steps = static_cast<int>(decay_steps)},
+          .capabilities = {.why_not_multi_discrete = needs_discrete,
+                           .why_not_continuous = needs_discrete,
+                           .why_not_module = "it learns a table",
+                           .table = true}};
+}
+
+}  // namespace
+
+std::vector<SettingField> fields_of(TdSetting& setting) {
+  return {number_field("gamma", setting.gamma, 0.0, 1.0, "discount"),
+          schedule_field("step_size", setting.step_size, "constant:A, or power:W for 1/n^W at a pair's nth visit"),
+          schedule_field("epsilon", setting.epsilon, "constant:E, or linear:A:B:STEPS by the steps of the whole run")};
+}
+
+Descriptor describe(const QLearningSetting& setting) { return describe_table("q-learning", setting); }
+
+Descriptor describe(const SarsaSetting& setting) { return describe_table("sarsa", setting); }
+
+}  // namespace prl

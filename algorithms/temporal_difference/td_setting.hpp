@@ -1,0 +1,24 @@
+// The settings of Q-learning and SARSA that learn a table from rollouts.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "algorithms/setting_field.hpp"
+
+namespace prl {
+
+struct TdSetting {
+  float gamma = 0.99F;
+  std::string step_size = "power:0.6";          // algorithms/tabular/step_size.hpp
+  std::string epsilon = "linear:1:0.1:100000";  // algorithms/tabular/epsilon_schedule.hpp
+};
+
+struct QLearningSetting : TdSetting {};
+struct SarsaSetting : TdSetting {};
+
+std::vector<SettingField> fields_of(TdSetting& setting);
+Descriptor describe(const QLearningSetting& setting);
+Descriptor describe(const SarsaSetting& setting);
+
+}  // namespace prl
