@@ -281,6 +281,11 @@ peer_settings :=
 .venv-peers/rejax_ppo.stamp: | .venv-peers/stable_baselines.stamp
 .venv-peers/rejax_ppo.stamp: private peer_environment := .venv-peers/rejax
 
+# bettermdptools needs NumPy 1. Making .venv-peers would clear an environment that is already inside it.
+.venv-peers/better_mdp_tools.stamp: | .venv-peers/gymnasium_vector.stamp
+.venv-peers/better_mdp_tools.stamp: private peer_environment := .venv-peers/bettermdptools
+.venv-peers/better_mdp_tools.stamp: private peer_settings := PYTHON=.venv-peers/bin/python PIP_NO_DEPS=1
+
 # --- configuring
 
 # Holds what the configuration depends on beside files, so that another argument, another nvcc or a moved folder

@@ -23,8 +23,9 @@ PEERS = {
     "SBX": "sbx_sac",
     "Sample Factory": "sample_factory_ppo",
     "PyTorch": "torch_cnn",
+    "bettermdptools": "better_mdp_tools",
 }
-_OWN_ENVIRONMENT = {"CleanRL": "cleanrl", "Rejax": "rejax", "Sample Factory": "sample_factory"}  # inside that of the others
+_OWN_ENVIRONMENT = {"CleanRL": "cleanrl", "Rejax": "rejax", "Sample Factory": "sample_factory", "bettermdptools": "bettermdptools"}  # inside that of the others
 
 
 @dataclass(frozen=True)

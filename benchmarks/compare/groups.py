@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Protocol
 
-from benchmarks.compare import atari, fastest, half_cheetah, ppo, sac_trpo, selection, simulators, stepping, tanh, user_module
+from benchmarks.compare import atari, fastest, half_cheetah, ppo, sac_trpo, selection, simulators, stepping, tabular, tanh, user_module
 from benchmarks.compare.entrants import PEERS, Entrant, Taken
 from benchmarks.compare.lines import Line, missing
 from benchmarks.compare.passes import CONTROL, launch_all
@@ -56,6 +56,7 @@ GROUPS: dict[str, Group] = {
     "atari": atari,
     "tanh": tanh,
     "module": user_module,
+    "tabular": tabular,
 }
 
 

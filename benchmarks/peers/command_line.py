@@ -51,7 +51,7 @@ def run_peer(peer: str, packages: Sequence[str], works: Mapping[str, Work]) -> N
     """`packages`: whose versions the document names, the peer's own first; `works`: what of step, train and reach there is."""
     parser = argparse.ArgumentParser(description=f"{peer} doing the suite's work")
     parser.add_argument("work", choices=list(works))
-    parser.add_argument("--environment", choices=[*GOALS, *SIMULATORS], default="Pendulum-v1")
+    parser.add_argument("--environment", choices=[*GOALS, *SIMULATORS, "Taxi-v4"], default="Pendulum-v1")
     parser.add_argument("--environments", type=lambda words: [int(word) for word in words.split(",")], default=[4])
     parser.add_argument("--form", default="", help="variant of the environments or the network, where the peer has several")
     parser.add_argument("--published", action="store_true", help="train to the target with the peer's own settings")
