@@ -63,6 +63,7 @@ class TabularAgent {
       : setting_(setting),
         bootstrap_{environment.actions(), setting.gamma, setting.subsets},
         q_(q),
+        targets_(q),
         visits_(visits),
         agent_(agent),
         walk_(environment, setting.walk, setting.seed, agent) {
@@ -78,6 +79,9 @@ class TabularAgent {
     }
     next_action_ = choose(walk_.state(), walk_.given_action());
   }
+
+  // Takes the targets of all later updates from `table`, [states, actions], instead of the table that it updates.
+  void bootstrap_from(std::span<const double> table) { targets_ = table; }
 
   // One step of the environment and the updates that follow it. Returns the transition.
   TabularTransition step() {
@@ -123,7 +127,8 @@ class TabularAgent {
 
   void learn(const TabularTransition& transition) {
     const std::size_t pair = pair_index(bootstrap_.actions, transition.state, transition.action);
-    update_pair<Cells>(q_, visits_, pair, q_learning_target<Cells>(q_, transition, bootstrap_), setting_.step_size);
+    const double target = q_learning_target<Cells>(targets_, transition, bootstrap_);
+    update_pair<Cells>(q_, visits_, pair, target, setting_.step_size);
     ++updates_;
   }
 
@@ -140,7 +145,7 @@ class TabularAgent {
     const std::size_t pair = pair_index(bootstrap_.actions, transition.state, transition.action);
     const bool bootstraps = (transition.end & kTerminated) == 0;
     const int following = bootstraps ? choose(transition.next_state, -1) : 0;
-    update_pair<Cells>(q_, visits_, pair, sarsa_target<Cells>(q_, transition, following, bootstrap_),
+    update_pair<Cells>(q_, visits_, pair, sarsa_target<Cells>(targets_, transition, following, bootstrap_),
                        setting_.step_size);
     ++updates_;
     next_action_ = transition.end == 0 ? following : choose(walk_.state(), walk_.given_action());
@@ -149,6 +154,7 @@ class TabularAgent {
   TabularAgentSetting setting_;
   BootstrapSetting bootstrap_;
   std::span<double> q_;
+  std::span<const double> targets_;
   std::span<std::uint32_t> visits_;
   std::uint32_t agent_;
   TableWalk<Environment> walk_;

@@ -20,6 +20,7 @@ struct ServerPlan {
   std::uint64_t local_updates = 1;  // L
   std::uint64_t rounds_between_looks = 1;
   std::uint64_t rounds_before = 0;  // of them, that were done before
+  std::uint64_t updates_between_stop_checks = 1000;
 };
 
 // `update(index)` changes `own` by the transition of that index; it reads `theta`, the table of the last meeting,
@@ -33,8 +34,7 @@ std::uint64_t run_server_rounds(Member& member, const ServerPlan& plan, Paramete
   const auto workers = static_cast<std::uint64_t>(member.workers());
   const auto worker = static_cast<std::uint64_t>(member.worker());
   // However seldom a look is, a request to stop is heard soon.
-  constexpr std::uint64_t kUpdatesBetweenWords = 1000;
-  const std::uint64_t rounds_between_words = (kUpdatesBetweenWords - 1) / plan.local_updates + 1;
+  const std::uint64_t rounds_between_words = (plan.updates_between_stop_checks - 1) / plan.local_updates + 1;
   for (std::uint64_t round = plan.rounds_before; round < plan.rounds; ++round) {
     const std::uint64_t first = (round * workers + worker) * plan.local_updates;
     for (std::uint64_t i = 0; i < plan.local_updates; ++i) update(first + i);

@@ -5,10 +5,11 @@
 #include <algorithm>
 #include <cstdint>
 #include <span>
+#include <type_traits>
 
 #include "parallel/agree/parameter_agreement.hpp"
 #include "parallel/tabular/merge_lags.hpp"
-#include "runner/tabular/local_tables.hpp"
+#include "runner/tabular/local_agents.hpp"
 
 namespace prl {
 
@@ -53,7 +54,7 @@ class MeetingWorker {
   }
 
   TableSpans tables_;
-  LocalLearner<Source> learner_;
+  std::conditional_t<kHasAgents<Source>, LocalAgents, LocalLearner<Source>> learner_;
   ParameterAgreement<double>& others_;
   std::span<const double> received_;
   std::uint64_t local_updates_;

@@ -32,8 +32,9 @@ std::string why_not(const TabularConfiguration& c) {
   }
   if (!serial && c.agreement == TableAgreement::kNone)
     return "several workers need a way to share the table; use --agreement partition or shared";
-  if (draws && c.experience == Experience::kAgents) {
-    return "servers and gossip learn from sampled transitions; use --experience model or pool";
+  if (c.has_server() && c.agreement != TableAgreement::kServer && c.experience == Experience::kAgents) {
+    return "servers of experience and of gradients learn from sampled transitions; use --agreement server or gossip, "
+           "or q-learning with --experience model or pool";
   }
   if (c.experience == Experience::kAgents && c.agreement == TableAgreement::kPartition) {
     return "agents act on the newest values, but partition updates the table only after each batch; use --agreement "
@@ -66,15 +67,15 @@ void describe_local_tables(const TabularConfiguration& c, TabularMode& mode) {
     mode.steps_at_once = c.steps_of_round();
     mode.defining_options = {"workers", "local_updates"};
     if (c.gossips()) mode.defining_options.emplace_back("graph");
-    mode.learn = {run_in_rounds, run_in_rounds};
+    mode.learn = {run_in_rounds, run_in_rounds, run_agents_in_rounds};
   } else if (mode.uses_mpi) {
     // Beside each worker that gossips, a thread answers its neighbours.
     mode.concurrent_mpi_calls = c.gossips();
-    mode.learn = {run_free_ranks, run_free_ranks};
+    mode.learn = {run_free_ranks, run_free_ranks, run_agents_on_free_ranks};
   } else if (c.gossips()) {
-    mode.learn = {run_in_pairs, run_in_pairs};
+    mode.learn = {run_in_pairs, run_in_pairs, run_agents_in_pairs};
   } else {
-    mode.learn = {run_with_server, run_with_server};
+    mode.learn = {run_with_server, run_with_server, run_agents_with_server};
   }
 }
 

@@ -20,10 +20,11 @@ struct TabularMode : ModeDescriptor {
   bool has_checkpoints = false;
   std::uint64_t steps_at_once = 1;  // the run's steps are a multiple of it
   int batch = 1;                    // transitions that the workers draw together
-  // The factories for sampled transitions. Agents always learn on one table.
+  // The factories by the kind of experience. Without the last, agents learn on one table in the CPU's memory.
   struct {
     void (*from_model)(const TabularParts&, const ModelSource<TransitionTable>&) = nullptr;
     void (*from_pool)(const TabularParts&, const PoolSource&) = nullptr;
+    void (*from_agents)(const TabularParts&) = nullptr;
   } learn;
 };
 

@@ -20,6 +20,7 @@ namespace {
 struct RankCount {
   MeetingCount meetings;
   std::uint64_t steps = 0;
+  std::uint64_t updates = 0;
 };
 static_assert(std::is_trivially_copyable_v<RankCount>, "crosses as bytes");
 
@@ -100,6 +101,7 @@ void take_counts(const TabularParts& parts, Transport& transport, const RankCoun
     result.lags.add(count.meetings.lags);
     result.server_bytes += count.meetings.bytes;
     result.steps += count.steps;
+    result.updates += count.updates;
   };
   add(own);
   for (int worker = 1; worker < parts.configuration.workers; ++worker) {
@@ -107,7 +109,6 @@ void take_counts(const TabularParts& parts, Transport& transport, const RankCoun
     transport.receive(worker, std::as_writable_bytes(std::span(&count, 1)), Purpose::kControl);
     add(count);
   }
-  result.updates = result.steps;
   result.merges = parts.configuration.agreement == TableAgreement::kGradients ? result.steps : result.lags.count;
 }
 
@@ -126,7 +127,9 @@ void work(const TabularParts& parts, Transport& transport, const RankMember& clo
       member, plan, parts.storage.steps, [&worker](std::uint64_t index) { worker(index); }, look);
   worker.finish();
   member.finish();
-  const RankCount own{count, parts.storage.steps[static_cast<std::size_t>(member.worker())].steps.load()};
+  const auto rank = static_cast<std::size_t>(member.worker());
+  const std::uint64_t steps = parts.storage.steps[rank].steps.load();
+  const RankCount own{count, steps, c.experience == Experience::kAgents ? parts.storage.counts[rank].updates : steps};
   if (member.worker() == 0) {
     take_counts(parts, transport, own);
     look_at(others, parts);
@@ -141,9 +144,11 @@ void work_as_configured(const TabularParts& parts, const Source& source, const M
                         Transport& transport, const RankMember& clock) {
   const TabularConfiguration& c = parts.configuration;
   MeetingCount count;
-  if (c.agreement == TableAgreement::kGradients) {
-    MpiCellMember servers(*parts.session, ranks);
-    return work(parts, transport, clock, servers, CellRank<Source>(parts, source, servers, count), count);
+  if constexpr (!kHasAgents<Source>) {
+    if (c.agreement == TableAgreement::kGradients) {
+      MpiCellMember servers(*parts.session, ranks);
+      return work(parts, transport, clock, servers, CellRank<Source>(parts, source, servers, count), count);
+    }
   }
   LocalTables tables(parts.table.pairs());
   const auto meet = [&](auto& others, std::span<const double> received) {
@@ -168,7 +173,7 @@ void run_rank(const TabularParts& parts, const Source& source) {
     if (transport.rank() >= c.workers) {
       serve(parts, ranks);
     } else {
-      work_as_configured(parts, source, ranks, transport, clock);
+      work_as_configured(parts, source_of_worker(source, transport.rank()), ranks, transport, clock);
     }
   });
 }
@@ -178,5 +183,7 @@ void run_rank(const TabularParts& parts, const Source& source) {
 void run_free_ranks(const TabularParts& parts, const ModelSource<TransitionTable>& source) { run_rank(parts, source); }
 
 void run_free_ranks(const TabularParts& parts, const PoolSource& source) { run_rank(parts, source); }
+
+void run_agents_on_free_ranks(const TabularParts& parts) { run_rank(parts, AgentSource{}); }
 
 }  // namespace prl

@@ -11,5 +11,6 @@ namespace prl {
 // it in its storage. Throws std::runtime_error where a rank's messages fail.
 void run_free_ranks(const TabularParts& parts, const ModelSource<TransitionTable>& source);
 void run_free_ranks(const TabularParts& parts, const PoolSource& source);
+void run_agents_on_free_ranks(const TabularParts& parts);
 
 }  // namespace prl

@@ -56,7 +56,8 @@ void run_pairs(const TabularParts& parts, const Source& source) {
         // From the copy as others have left it.
         if (member.stands_in()) neighbours.publish(own);
         std::vector<double> theta = own;
-        learn(MeetingWorker<Source>(parts, source, {own, theta, paired.visits(worker)}, neighbours, own, count));
+        const TableSpans tables{own, theta, paired.visits(worker)};
+        learn(MeetingWorker<Source>(parts, source_of_worker(source, worker), tables, neighbours, own, count));
       },
       [&](const Waiter& waiter) { parts.result.disagreement = paired.average(parts.storage.q, waiter); });
   parts.result.updates = parts.result.steps;
@@ -67,5 +68,10 @@ void run_pairs(const TabularParts& parts, const Source& source) {
 void run_in_pairs(const TabularParts& parts, const ModelSource<TransitionTable>& source) { run_pairs(parts, source); }
 
 void run_in_pairs(const TabularParts& parts, const PoolSource& source) { run_pairs(parts, source); }
+
+void run_agents_in_pairs(const TabularParts& parts) {
+  run_pairs(parts, AgentSource{});
+  parts.take_counts();
+}
 
 }  // namespace prl

@@ -11,5 +11,6 @@ namespace prl {
 // Throws what run_team() throws.
 void run_in_pairs(const TabularParts& parts, const ModelSource<TransitionTable>& source);
 void run_in_pairs(const TabularParts& parts, const PoolSource& source);
+void run_agents_in_pairs(const TabularParts& parts);
 
 }  // namespace prl

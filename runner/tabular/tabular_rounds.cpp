@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,7 +17,7 @@
 #include "parallel/tabular/server_rounds.hpp"
 #include "parallel/transport/mpi/mpi_transport.hpp"
 #include "parallel/transport/shared_memory_transport.hpp"
-#include "runner/tabular/local_tables.hpp"
+#include "runner/tabular/local_agents.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
 #include "runner/trainers/gathered_state.hpp"
 
@@ -37,12 +38,28 @@ void add_tables(int worker, LocalTables& tables, RunState& state) {
   state.add("visits", std::span(tables.visits));
 }
 
+// Costly steps would delay a request to stop, so the workers then check for one more often.
+ServerPlan plan_of_rounds(const TabularParts& parts) {
+  constexpr double kSecondsBetweenStopChecks = 0.05;
+  const TabularConfiguration& c = parts.configuration;
+  const std::uint64_t steps_of_round = c.steps_of_round();
+  ServerPlan plan{c.steps / steps_of_round, static_cast<std::uint64_t>(c.local_updates),
+                  std::max<std::uint64_t>(1, c.look_every / steps_of_round), parts.result.steps / steps_of_round};
+  const double step_seconds = c.step_cost.seconds_per_step;
+  if (step_seconds * static_cast<double>(plan.updates_between_stop_checks) > kSecondsBetweenStopChecks) {
+    plan.updates_between_stop_checks = 1 + static_cast<std::uint64_t>(kSecondsBetweenStopChecks / step_seconds);
+  }
+  return plan;
+}
+
 // All workers call it after the same meeting; worker 0 writes.
 void keep_local_tables(const TabularParts& parts, Transport& transport, LocalTables& tables,
-                       ParameterAgreement<double>& agreement, void (*save)(const TabularParts&, const RunState&)) {
+                       ParameterAgreement<double>& agreement, const RunState& agents,
+                       void (*save)(const TabularParts&, const RunState&)) {
   RunState state;
   add_tables(transport.rank(), tables, state);
   add_agreement_state(transport.rank(), agreement, state);
+  for (const RunState::Piece& piece : agents.pieces()) state.add(piece);
   const CommunicationLedger before = transport.ledger();
   OrderedSum sums(transport);
   GatheredState others;
@@ -62,8 +79,7 @@ void learn_in_rounds(const TabularParts& parts, const Source& source, Transport*
                      const MakeAgreement& make_agreement, const LayOut& lay_out) {
   const TabularConfiguration& c = parts.configuration;
   const std::uint64_t steps_of_round = c.steps_of_round();
-  const ServerPlan plan{c.steps / steps_of_round, static_cast<std::uint64_t>(c.local_updates),
-                        std::max<std::uint64_t>(1, c.look_every / steps_of_round), parts.result.steps / steps_of_round};
+  const ServerPlan plan = plan_of_rounds(parts);
   LocalTables tables(parts.table.pairs());
   RunState state;
   add_tables(member.worker(), tables, state);
@@ -73,23 +89,35 @@ void learn_in_rounds(const TabularParts& parts, const Source& source, Transport*
   RunState agreement_state;
   add_agreement_state(member.worker(), *agreement, agreement_state);
   restore_state(c, agreement_state);
+  auto learner = local_learner(parts, source_of_worker(source, member.worker()), tables.spans());
+  RunState agents;
+  agents.set_owner(name_of_worker(member.worker()));
+  if constexpr (kHasAgents<Source>) learner.add_state(agents);
+  restore_state(c, agents);
+  const std::uint64_t updates_before = member.worker() == 0 ? parts.result.updates : 0;
+  const auto count_updates = [&] {
+    if (!kHasAgents<Source> || member.worker() != 0) return;
+    // In lock-step, every worker's agents have made as many updates as those of worker 0.
+    parts.result.updates = updates_before + parts.storage.counts[0].updates * static_cast<std::uint64_t>(c.workers);
+  };
   const std::uint64_t rounds = run_server_rounds(
-      member, plan, *agreement, local_learner(parts, source, tables.spans()), tables.own, tables.theta,
-      [&](std::uint64_t done) {
+      member, plan, *agreement, std::ref(learner), tables.own, tables.theta, [&](std::uint64_t done) {
         lay_out(tables.theta);
+        count_updates();
         const bool enough = member.worker() == 0 && parts.looker.look(done * steps_of_round, member.elapsed_seconds());
         if (c.checkpoint.due_after(done / plan.rounds_between_looks)) {
-          keep_local_tables(parts, *transport, tables, *agreement, save_checkpoint);
+          keep_local_tables(parts, *transport, tables, *agreement, agents, save_checkpoint);
         }
         return enough;
       });
   lay_out(tables.theta);
+  count_updates();
   if (member.worker() == 0) {
     parts.result.merges = rounds;
     parts.result.steps = rounds * steps_of_round;
     parts.result.seconds = member.elapsed_seconds();
   }
-  if (!c.checkpoint.file.empty()) keep_local_tables(parts, *transport, tables, *agreement, save_last_checkpoint);
+  if (!c.checkpoint.file.empty()) keep_local_tables(parts, *transport, tables, *agreement, agents, save_last_checkpoint);
 }
 
 // A server in memory that the workers share. Messages cross for a checkpoint alone.
@@ -161,7 +189,7 @@ void run_where_configured(const TabularParts& parts, const Source& source) {
   } else {
     meet_in_shared_memory(parts, source);
   }
-  parts.result.updates = parts.result.steps;
+  if (!kHasAgents<Source>) parts.result.updates = parts.result.steps;
 }
 
 }  // namespace
@@ -171,5 +199,7 @@ void run_in_rounds(const TabularParts& parts, const ModelSource<TransitionTable>
 }
 
 void run_in_rounds(const TabularParts& parts, const PoolSource& source) { run_where_configured(parts, source); }
+
+void run_agents_in_rounds(const TabularParts& parts) { run_where_configured(parts, AgentSource{}); }
 
 }  // namespace prl

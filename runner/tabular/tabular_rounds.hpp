@@ -11,5 +11,6 @@ namespace prl {
 // or the average of the workers'. Throws what run_team() throws, and std::runtime_error where a rank's messages fail.
 void run_in_rounds(const TabularParts& parts, const ModelSource<TransitionTable>& source);
 void run_in_rounds(const TabularParts& parts, const PoolSource& source);
+void run_agents_in_rounds(const TabularParts& parts);
 
 }  // namespace prl

@@ -58,7 +58,7 @@ void run_merges(const TabularParts& parts, const Source& source) {
         const std::span<const double> received = c.refresh_after_merge ? own.own : server.received();
         const std::uint64_t steps = parts.storage.steps[static_cast<std::size_t>(worker)].steps.load();
         const std::uint64_t unmerged = member.stands_in() ? steps % static_cast<std::uint64_t>(c.local_updates) : 0;
-        learn(MeetingWorker<Source>(parts, source, own, server, received, count, unmerged));
+        learn(MeetingWorker<Source>(parts, source_of_worker(source, worker), own, server, received, count, unmerged));
       },
       [&](const Waiter& waiter) { tables.server().load(parts.storage.q, waiter); });
 }
@@ -176,5 +176,10 @@ void run_with_server(const TabularParts& parts, const ModelSource<TransitionTabl
 }
 
 void run_with_server(const TabularParts& parts, const PoolSource& source) { run_by_agreement(parts, source); }
+
+void run_agents_with_server(const TabularParts& parts) {
+  run_merges(parts, AgentSource{});
+  parts.take_counts();
+}
 
 }  // namespace prl

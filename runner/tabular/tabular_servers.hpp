@@ -10,4 +10,7 @@ namespace prl {
 void run_with_server(const TabularParts& parts, const ModelSource<TransitionTable>& source);
 void run_with_server(const TabularParts& parts, const PoolSource& source);
 
+// Agents have only the asynchronous server that merges tables.
+void run_agents_with_server(const TabularParts& parts);
+
 }  // namespace prl
