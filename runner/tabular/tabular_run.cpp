@@ -167,6 +167,8 @@ void run_experience(const TabularParts& parts, const TabularMode& mode) {
     mode.learn.from_model(parts, ModelSource<TransitionTable>(parts.table, c.setting.seed));
   } else if (c.experience == Experience::kPool) {
     mode.learn.from_pool(parts, PoolSource(parts.pool, c.setting.seed));
+  } else if (mode.learn.from_agents != nullptr) {
+    mode.learn.from_agents(parts);
   } else if (mode.one_worker) {
     run_agents<PlainCells>(parts);
   } else {
