@@ -2,7 +2,7 @@
 if(prl_cuda_version)
   add_library(prl_cuda STATIC
     platform/cuda_device.cu rollouts/policy_rollout_run.cu learning/ppo_training_run.cu learning/q_learning_run.cu
-  stepping/random_step_run.cu platform/transfer_run.cu)
+    learning/table_training_run.cu stepping/random_step_run.cu platform/transfer_run.cu)
   target_link_libraries(prl_cuda PRIVATE $<BUILD_INTERFACE:prl_cuda_settings>)
   target_compile_definitions(prl_cuda PRIVATE
     PRL_CUDA_VERSION="${prl_cuda_version}" PRL_CUDA_TARGETS="${prl_cuda_target_names}")
@@ -14,6 +14,7 @@ add_library(prl_device STATIC
   rollouts/policy_rollout_run.cpp
   learning/ppo_training_run.cpp
   learning/q_learning_run.cpp
+  learning/table_training_run.cpp
   stepping/random_step_run.cpp
   rollouts/rollout_memory.cpp
   rollouts/rollout_network.cpp

@@ -9,6 +9,8 @@
 #include <string>
 #include <string_view>
 
+#include "core/numerics/host_device.hpp"
+
 namespace prl {
 
 struct EpsilonSchedule {
@@ -16,7 +18,9 @@ struct EpsilonSchedule {
   double to = 0.1;
   double steps = 1.0;  // until `to` is reached
 
-  double at(std::uint64_t step) const { return from + (to - from) * std::min(static_cast<double>(step) / steps, 1.0); }
+  PRL_HOST_DEVICE double at(std::uint64_t step) const {
+    return from + (to - from) * std::min(static_cast<double>(step) / steps, 1.0);
+  }
 
   friend bool operator==(const EpsilonSchedule&, const EpsilonSchedule&) = default;
 };

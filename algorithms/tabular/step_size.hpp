@@ -32,6 +32,9 @@ class StepSize {
     return visits < first_.size() ? first_[visits] : at(visits);
   }
 
+  // The W of power:W, or 0 for a constant step.
+  double exponent() const { return power_; }
+
   RobbinsMonro robbins_monro() const;
 
   // What parse_step_size reads back.

@@ -35,7 +35,7 @@ struct TabularAgentSetting {
 
 // The action of the largest value in [first, first + actions); ties are broken by `rng`.
 template <typename Cells>
-int greedy_action(std::span<const double> q, std::size_t first, int actions, Rng& rng) {
+PRL_HOST_DEVICE int greedy_action(std::span<const double> q, std::size_t first, int actions, Rng& rng) {
   int best = 0;
   double largest = Cells::load(q[first]);
   std::uint32_t ties = 1;

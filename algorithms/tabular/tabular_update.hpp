@@ -20,6 +20,7 @@
 #include <span>
 
 #include "algorithms/tabular/cell_access.hpp"
+#include "core/numerics/host_device.hpp"
 #include "core/tabular_transition.hpp"
 
 namespace prl {
@@ -30,14 +31,14 @@ struct BootstrapSetting {
   int subsets = 1;  // divides the actions
 };
 
-inline std::size_t pair_index(int actions, int state, int action) {
+PRL_HOST_DEVICE inline std::size_t pair_index(int actions, int state, int action) {
   return static_cast<std::size_t>(state) * static_cast<std::size_t>(actions) + static_cast<std::size_t>(action);
 }
 
 // r + gamma max Q(s', .). `q` is [states, actions].
 template <typename Cells>
-double q_learning_target(std::span<const double> q, const TabularTransition& transition,
-                         const BootstrapSetting& setting) {
+PRL_HOST_DEVICE double q_learning_target(std::span<const double> q, const TabularTransition& transition,
+                                         const BootstrapSetting& setting) {
   if ((transition.end & kTerminated) != 0) return transition.reward;
   const int width = setting.actions / setting.subsets;
   const int first = setting.subsets == 1 ? 0 : transition.action / width * width;
@@ -49,8 +50,8 @@ double q_learning_target(std::span<const double> q, const TabularTransition& tra
 
 // r + gamma Q(s', next_action); `next_action` is not looked at after termination.
 template <typename Cells>
-double sarsa_target(std::span<const double> q, const TabularTransition& transition, int next_action,
-                    const BootstrapSetting& setting) {
+PRL_HOST_DEVICE double sarsa_target(std::span<const double> q, const TabularTransition& transition, int next_action,
+                                    const BootstrapSetting& setting) {
   if ((transition.end & kTerminated) != 0) return transition.reward;
   return transition.reward +
          setting.gamma * Cells::load(q[pair_index(setting.actions, transition.next_state, next_action)]);

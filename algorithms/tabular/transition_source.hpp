@@ -14,9 +14,10 @@ namespace prl {
 template <typename Environment>
 class ModelSource {
  public:
-  ModelSource(const Environment& environment, std::uint64_t seed) : environment_(&environment), seed_(seed) {}
+  PRL_HOST_DEVICE ModelSource(const Environment& environment, std::uint64_t seed)
+      : environment_(&environment), seed_(seed) {}
 
-  TabularTransition operator()(std::uint64_t index) const {
+  PRL_HOST_DEVICE TabularTransition operator()(std::uint64_t index) const {
     Rng rng(seed_, RandomPurpose::kTransition, 0, index);
     const int state = static_cast<int>(rng.below(static_cast<std::uint32_t>(environment_->states())));
     const int action = static_cast<int>(rng.below(static_cast<std::uint32_t>(environment_->actions())));
@@ -32,9 +33,9 @@ class ModelSource {
 // outlive the source.
 class PoolSource {
  public:
-  PoolSource(std::span<const TabularTransition> pool, std::uint64_t seed) : pool_(pool), seed_(seed) {}
+  PRL_HOST_DEVICE PoolSource(std::span<const TabularTransition> pool, std::uint64_t seed) : pool_(pool), seed_(seed) {}
 
-  TabularTransition operator()(std::uint64_t index) const {
+  PRL_HOST_DEVICE TabularTransition operator()(std::uint64_t index) const {
     Rng rng(seed_, RandomPurpose::kReplay, 0, index);
     return pool_[rng.below(static_cast<std::uint32_t>(pool_.size()))];
   }

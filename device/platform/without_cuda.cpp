@@ -1,6 +1,7 @@
 // A build without kernels: every question about a device has the same answer.
 #include "device/learning/ppo_training_run.hpp"
 #include "device/learning/q_learning_run.hpp"
+#include "device/learning/table_training_run.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/platform/transfer_run.hpp"
 #include "device/rollouts/policy_rollout_run.hpp"
@@ -31,6 +32,11 @@ std::unique_ptr<PpoTrainingRun> ppo_training_on_device(const PpoTrainingSetting&
 }
 
 std::unique_ptr<QLearningRun> q_learning_on_device(const FlatTable&, const QLearningSetting&) {
+  throw DeviceError(kNoKernels);
+}
+
+std::unique_ptr<TableTrainingRun> table_training_on_device(const TransitionTable&, const TableTrainingSetting&,
+                                                           std::span<const TabularTransition>) {
   throw DeviceError(kNoKernels);
 }
 

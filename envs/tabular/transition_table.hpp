@@ -46,6 +46,10 @@ class TransitionTable {
 
   std::span<const double> start() const { return start_; }
 
+  // The distribution functions that draw_step() and draw_start() search. Each ends in infinity.
+  double cumulative_probability(std::size_t outcome) const { return cumulative_[outcome]; }
+  std::span<const double> cumulative_start() const { return cumulative_start_; }
+
   // Whether no action and no start is left to chance.
   bool deterministic() const;
 

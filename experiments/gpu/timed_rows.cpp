@@ -6,6 +6,7 @@
 
 #include "device/platform/transfer_run.hpp"
 #include "envs/tabular/random_mdp.hpp"
+#include "experiments/gpu/table_rows.hpp"
 #include "experiments/gpu/training_rows.hpp"
 
 namespace prl::gpu {
@@ -126,6 +127,7 @@ std::vector<TimedRow> timed_rows(const Place& place) {
   Rows rows;
   for (const EnvironmentEntry* entry : environments()) add_environment(place, entry->info().name, rows);
   for (const int states : sizes(place, 16, {16, 4096, 1000000})) add_q_learning(place, states, rows);
+  for (const int states : sizes(place, 16, {16, 4096})) add_table_training(place, states, rows);
   for (const char* name : {"CartPole-v1", "Pendulum-v1"}) {
     add_policy_places(place, name, rows);
     add_training(place, name, rows);

@@ -4,6 +4,7 @@
 //   random_steps|rollout_64x64|rollout_256x256|generalised_advantage|copy_to_host|ppo_64x64/ENV/environments:N
 //   policy_inside|policy_outside/64x64|256x256/ENV/environments:N   a segment as one launch, or with three a step
 //   q_learning_swept|q_learning_later_wins|q_learning_atomic/states:N
+//   q_learning_agents|sarsa_agents|q_learning_model|q_learning_pool/states:N   the kernels of prl train
 //   transfer_to_device|transfer_to_host/pageable|pinned/bytes:N
 #pragma once
 

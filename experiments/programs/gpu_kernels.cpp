@@ -28,6 +28,7 @@
 #include "experiments/gpu/policy_place_rows.hpp"
 #include "experiments/gpu/refusal_rows.hpp"
 #include "experiments/gpu/report.hpp"
+#include "experiments/gpu/table_rows.hpp"
 #include "experiments/gpu/timed_rows.hpp"
 #include "experiments/gpu/training_rows.hpp"
 #include "experiments/gpu/transfer_rows.hpp"
@@ -153,6 +154,7 @@ void check_and_time(const Place& place, Report& report) {
   }
   if_it_fits([&] { check_returns(place, report); });
   check_small_tables(place, report);
+  prl::gpu::check_table_training(place, report);
   if_it_fits([&] { prl::gpu::check_wide_rollouts(place, report); });
   if_it_fits([&] { prl::gpu::check_training(place, report); });
   if_it_fits([&] { prl::gpu::check_refusals(place, report); });

@@ -1,6 +1,7 @@
 #include "runner/tabular/tabular_cells.hpp"
 
 #include "runner/tabular/tabular_free_ranks.hpp"
+#include "runner/tabular/tabular_gpu.hpp"
 #include "runner/tabular/tabular_pairs.hpp"
 #include "runner/tabular/tabular_rounds.hpp"
 #include "runner/tabular/tabular_servers.hpp"
@@ -10,9 +11,8 @@ namespace {
 
 // Empty if the combination makes sense.
 std::string why_not(const TabularConfiguration& c) {
-  if (c.collect == CollectMode::kGpu) {
-    return "prl train has no GPU mode for tables, whose kernels experiments/gpu.sh runs; use --collect threads or "
-           "processes";
+  if (c.collect == CollectMode::kGpu && c.agreement != TableAgreement::kShared) {
+    return "the threads of a GPU all update one table; use --agreement shared";
   }
   if (c.agreement == TableAgreement::kAllReduce) {
     return "tables have no all-reduce, since partition already sums a batch's updates at the worker that owns each "
@@ -79,6 +79,15 @@ void describe_local_tables(const TabularConfiguration& c, TabularMode& mode) {
   }
 }
 
+// The kernels draw their own samples, so they need no source.
+void describe_gpu_table(const TabularConfiguration& c, TabularMode& mode) {
+  mode.collects_on_gpu = true;
+  mode.needs_gpu = c.gpu_kernels == GpuKernels::kDevice;
+  mode.defining_options = {"collect"};
+  const auto from_samples = [](const TabularParts& parts, const auto& /*source*/) { run_table_on_gpu(parts); };
+  mode.learn = {from_samples, from_samples, run_table_on_gpu};
+}
+
 }  // namespace
 
 TabularMode mode_of(const TabularConfiguration& c) {
@@ -90,7 +99,9 @@ TabularMode mode_of(const TabularConfiguration& c) {
   mode.serving_ranks = c.serving_ranks();
   mode.asynchronous = c.schedule == Schedule::kFreeRunning;
   mode.has_checkpoints = !mode.asynchronous || c.agreement == TableAgreement::kShared;
-  if (c.in_batches()) {
+  if (c.collect == CollectMode::kGpu) {
+    describe_gpu_table(c, mode);
+  } else if (c.in_batches()) {
     describe_batches(c, mode);
   } else if (c.gossips() || c.has_server()) {
     describe_local_tables(c, mode);
@@ -105,8 +116,11 @@ TabularMode mode_of(const TabularConfiguration& c) {
 TableAgreement usual_agreement(const TabularConfiguration& c) {
   if (c.collect == CollectMode::kSerial) return TableAgreement::kNone;
   if (c.collect == CollectMode::kMpi) return TableAgreement::kServer;
+  if (c.collect == CollectMode::kGpu) return TableAgreement::kShared;
   return c.experience == Experience::kAgents ? TableAgreement::kShared : TableAgreement::kPartition;
 }
+
+int usual_agents(const TabularConfiguration& c) { return c.collect == CollectMode::kGpu ? 1024 : c.workers; }
 
 Schedule usual_schedule(TableAgreement agreement) {
   const bool free = agreement == TableAgreement::kShared || agreement == TableAgreement::kGradients;

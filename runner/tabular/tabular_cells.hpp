@@ -33,6 +33,9 @@ TabularMode mode_of(const TabularConfiguration& configuration);
 // The agreement where --agreement is not given.
 TableAgreement usual_agreement(const TabularConfiguration& configuration);
 
+// The number of agents where --agents is not given.
+int usual_agents(const TabularConfiguration& configuration);
+
 struct TabularCell {
   TabularRule rule = TabularRule::kQLearning;
   CollectMode collect = CollectMode::kSerial;

@@ -51,7 +51,7 @@ void validate_agents(const TabularConfiguration& c) {
   }
   require(c.step_cost.spread == StepCost::Spread::kNone,
           "--step-cost has no spread with a tabular algorithm: omit :pareto or :lognormal");
-  require_between("agents", c.agents, 1, 10000);
+  require_between("agents", c.agents, 1, c.collect == CollectMode::kGpu ? 1'000'000 : 10000);
   require(c.agents % c.workers == 0,
           fmt::format("--agents {} is no multiple of --workers {}: every worker has the same number of agents; give a "
                       "multiple",
@@ -63,6 +63,21 @@ void validate_agents(const TabularConfiguration& c) {
       setting.replay_capacity == 0 || (setting.replay_batch >= 1 && setting.replay_batch <= setting.replay_capacity),
       fmt::format("--replay-batch is {}: give a whole number from 1 to --replay, {}", setting.replay_batch,
                   setting.replay_capacity));
+}
+
+void validate_gpu_table(const TabularConfiguration& c, const TabularMode& mode) {
+  if (!mode.collects_on_gpu) {
+    require(c.gpu_kernels == GpuKernels::kDevice,
+            "--gpu-kernels says where the kernels of --collect gpu run: give --collect gpu too");
+    return;
+  }
+  require(c.workers == 1, fmt::format("--collect gpu has one worker, not {}: omit --workers, and give the number of "
+                                      "GPU threads with --agents, or with --batch for a model or a pool",
+                                      c.workers));
+  require(c.step_cost.kind == StepCost::Kind::kNone,
+          "--collect gpu cannot add a --step-cost: omit it, or give --collect threads");
+  require(c.setting.replay_capacity == 0,
+          "agents on a GPU have no replay buffers: omit --replay; --experience pool samples from a fixed buffer");
 }
 
 void validate_checkpoints(const TabularConfiguration& c, const TabularMode& mode) {
@@ -101,6 +116,7 @@ void validate(const TabularConfiguration& c) {
       fmt::format("--gamma is {}: Q* is found by value iteration; give a number from 0 to below 1", c.setting.gamma));
   require(c.stop_at_error >= 0.0, fmt::format("--stop-at-error is {}: give 0 (never) or more", c.stop_at_error));
   require(c.setting.walk.episode_limit >= 0, "--episode-limit is negative: give 0 (none) or a number of steps");
+  validate_gpu_table(c, mode);
   validate_server(c, mode);
   validate_agents(c);
   validate_checkpoints(c, mode);

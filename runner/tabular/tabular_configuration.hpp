@@ -62,6 +62,7 @@ struct TabularConfiguration {
   double stop_at_error = 0.0;  // 0: never
   TabularCheckpointSetting checkpoint;
   int record_points = kRecordPoints;
+  GpuKernels gpu_kernels = GpuKernels::kDevice;
 
   bool oversubscribed(int usable_cores) const {
     return workers > usable_cores && step_cost.kind != StepCost::Kind::kWait;

@@ -100,8 +100,8 @@ void learn_in_rounds(const TabularParts& parts, const Source& source, Transport*
     // In lock-step, every worker's agents have made as many updates as those of worker 0.
     parts.result.updates = updates_before + parts.storage.counts[0].updates * static_cast<std::uint64_t>(c.workers);
   };
-  const std::uint64_t rounds = run_server_rounds(
-      member, plan, *agreement, std::ref(learner), tables.own, tables.theta, [&](std::uint64_t done) {
+  const std::uint64_t rounds =
+      run_server_rounds(member, plan, *agreement, std::ref(learner), tables.own, tables.theta, [&](std::uint64_t done) {
         lay_out(tables.theta);
         count_updates();
         const bool enough = member.worker() == 0 && parts.looker.look(done * steps_of_round, member.elapsed_seconds());
@@ -117,7 +117,8 @@ void learn_in_rounds(const TabularParts& parts, const Source& source, Transport*
     parts.result.steps = rounds * steps_of_round;
     parts.result.seconds = member.elapsed_seconds();
   }
-  if (!c.checkpoint.file.empty()) keep_local_tables(parts, *transport, tables, *agreement, agents, save_last_checkpoint);
+  if (!c.checkpoint.file.empty())
+    keep_local_tables(parts, *transport, tables, *agreement, agents, save_last_checkpoint);
 }
 
 // A server in memory that the workers share. Messages cross for a checkpoint alone.

@@ -3,6 +3,7 @@
 
 #include "device/learning/ppo_training_run.hpp"
 #include "device/learning/q_learning_run.hpp"
+#include "device/learning/table_training_run.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/platform/cuda_driver.hpp"
 #include "device/platform/device_memory.hpp"
@@ -121,6 +122,13 @@ std::unique_ptr<PpoTrainingRun> ppo_training_on_device(const PpoTrainingSetting&
 std::unique_ptr<QLearningRun> q_learning_on_device(const FlatTable& table, const QLearningSetting& setting) {
   require_device();
   return q_learning_on_host(table, setting);
+}
+
+std::unique_ptr<TableTrainingRun> table_training_on_device(const TransitionTable& table,
+                                                           const TableTrainingSetting& setting,
+                                                           std::span<const TabularTransition> pool) {
+  require_device();
+  return table_training_on_host(table, setting, pool);
 }
 
 std::unique_ptr<TransferRun> transfers_on_device(std::size_t bytes, HostMemory memory) {

@@ -124,7 +124,7 @@ class Draw:
     @property
     def options(self):
         options = self.base | self.drawn
-        if not self.tabular and (options["--collect"] == "gpu" or options.get("--device") == "cuda"):
+        if options["--collect"] == "gpu" or options.get("--device") == "cuda":
             options["--gpu-kernels"] = "host"
         return options
 

@@ -219,8 +219,10 @@ def test_every_cell_runs_or_is_refused_for_the_reason_given(tmp_path: Path) -> N
     reasons = set()
     for cell in cells:
         parts = ("algorithm", "collect", "experience", "agreement")
-        workers = 1 if cell["collect"] == "serial" else 2
+        workers = 1 if cell["collect"] in ("serial", "gpu") else 2
         options = " ".join(f"--{part} {cell[part]}" for part in parts) + f" --workers {workers} --steps 500"
+        if cell["collect"] == "gpu":
+            options += " --gpu-kernels host"
         if cell["available"]:
             record = learn(tmp_path, options)
             assert {part: record["configuration"][part] for part in parts} == {part: cell[part] for part in parts}

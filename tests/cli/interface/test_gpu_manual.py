@@ -22,10 +22,15 @@ def commands_of_manual():
 COMMANDS = commands_of_manual()
 
 
+def is_tabular(words):
+    return "q-learning" in words or "sarsa" in words
+
+
 def for_one_round(words):
     options = dict(zip(words[::2], words[1::2], strict=True))
     options.pop("--steps", None)
-    options |= {"--rounds": "1", "--record": "run.json"}
+    options |= {"--steps": "10000"} if is_tabular(words) else {"--rounds": "1"}
+    options["--record"] = "run.json"
     return [word for option in options.items() for word in option]
 
 
@@ -51,7 +56,8 @@ def test_it_trains(tmp_path, words):
     outcome = run_command(words, tmp_path, STAND_IN)
     assert outcome.status == 0, outcome.errors
     record = read_json(tmp_path / "run.json")
-    assert "Stand-in" in record["gpu"]["device"] and faults_of(record, "train") == []
+    assert "Stand-in" in record["gpu"]["device"]
+    assert faults_of(record, "tabular" if is_tabular(words) else "train") == []
 
 
 @pytest.mark.parametrize("words", COMMANDS, ids=shlex.join)
