@@ -38,7 +38,7 @@ void add_mode_options(CLI::App& command, TabularOptions& o) {
   add_choice<TableAgreement>(
       command, "--agreement", o.agreement, agreements,
       "how workers share the table: rows divided by state (partition), lock-free (shared), gossip, or a server of "
-      "tables, experience or gradients [none if serial, server with mpi, shared with agents, else partition]");
+      "tables, experience or gradients [none if serial, server with mpi, shared with agents or gpu, else partition]");
   add_choice<Schedule>(
       command, "--schedule", o.schedule,
       {{"lock-step", Schedule::kLockStep},
@@ -48,9 +48,12 @@ void add_mode_options(CLI::App& command, TabularOptions& o) {
       "synchronous or asynchronous, with server and gossip [async with shared and gradients, else sync]")
       ->type_name("sync|async");
   add_value(command, "--local-updates", c.local_updates, kCount, "a worker's updates between synchronisations");
-  add_value(command, "--agents", o.agents, kCount, "agents of all workers together [workers]");
-  add_value(command, "--batch", c.batch, kCount, "transitions per sweep or per message of experience");
+  add_value(command, "--agents", o.agents, kCount, "agents of all workers together [workers; 1024 on a GPU]");
+  add_value(command, "--batch", c.batch, kCount, "transitions per sweep, message of experience or GPU launch");
   add_value(command, "--pool", c.pool, kCount, "transitions of the pool");
+  add_choice<GpuKernels>(command, "--gpu-kernels", c.gpu_kernels,
+                         {{"device", GpuKernels::kDevice}, {"host", GpuKernels::kHost}},
+                         "where the kernels of --collect gpu run; host emulates them on the CPU [device]");
 }
 
 void add_update_options(CLI::App& command, TabularOptions& o) {
@@ -121,7 +124,7 @@ TabularConfiguration configure(const TabularOptions& options) {
   c.agreement = options.agreement.value_or(usual_agreement(c));
   c.schedule = options.schedule.value_or(usual_schedule(c.agreement));
   c.merge_rate = options.merge_rate.value_or(1.0 / std::max(1, c.workers));
-  c.agents = c.experience == Experience::kAgents ? options.agents.value_or(c.workers) : 0;
+  c.agents = c.experience == Experience::kAgents ? options.agents.value_or(usual_agents(c)) : 0;
   c.steps = static_cast<std::uint64_t>(options.steps);
   c.look_every = static_cast<std::uint64_t>(options.look_every);
   c.setting.walk.episode_limit = options.episode_limit.value_or(table_time_limit(c.environment));

@@ -10,6 +10,14 @@
 namespace prl {
 namespace {
 
+Json without_device() {
+  Json json;
+  for (const char* field : {"device", "capability", "driver", "number", "tf32", "deterministic", "peak_memory_bytes"}) {
+    json[field] = nullptr;
+  }
+  return json;
+}
+
 void add_device(const RunConfiguration& c, bool with_torch, Json& json) {
   const CudaDriver driver = ask_cuda_driver();
   if (driver.gpus.empty()) return;
@@ -41,10 +49,7 @@ void add_device(const RunConfiguration& c, bool with_torch, Json& json) {
 Json gpu_record_json(const RunConfiguration& c, const TrainingResult& result) {
   const bool collects = mode_of(c).collects_on_gpu;
   const LearnerChoice learner = collects ? learner_of_gpu_rollouts(c) : learner_on_device(c);
-  Json json;
-  for (const char* field : {"device", "capability", "driver", "number", "tf32", "deterministic", "peak_memory_bytes"}) {
-    json[field] = nullptr;
-  }
+  Json json = without_device();
   if (c.gpu_kernels == GpuKernels::kDevice) add_device(c, !collects || learner.name == "in-place", json);
   if (collects) {
     json["arithmetic"] = rollout_arithmetic(c.network.hidden.front());
@@ -52,6 +57,12 @@ Json gpu_record_json(const RunConfiguration& c, const TrainingResult& result) {
   }
   json["learner"] = learner.name;
   json["learner_reason"] = learner.reason;
+  return json;
+}
+
+Json table_gpu_record_json(GpuKernels kernels) {
+  Json json = without_device();
+  if (kernels == GpuKernels::kDevice) add_device(RunConfiguration(), false, json);
   return json;
 }
 

@@ -8,4 +8,7 @@ namespace prl {
 // The run must have --collect gpu or --device cuda. The device's fields are null where the CPU took its place.
 Json gpu_record_json(const RunConfiguration& configuration, const TrainingResult& result);
 
+// The device of a tabular run with --collect gpu.
+Json table_gpu_record_json(GpuKernels kernels);
+
 }  // namespace prl

@@ -1,6 +1,7 @@
 #include "runner/tabular/tabular_record.hpp"
 
 #include "runner/config/core_demand.hpp"
+#include "runner/io/gpu_record.hpp"
 #include "runner/io/placement.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
@@ -29,9 +30,7 @@ Json lag_json(const MergeLags& lags) {
   return {{"mean", mean}, {"largest", lags.largest}, {"bins", bins}};
 }
 
-}  // namespace
-
-Json tabular_configuration_json(const TabularConfiguration& c) {
+Json table_options_json(const TabularConfiguration& c) {
   const TabularAgentSetting& setting = c.setting;
   return {{"algorithm", name_of(setting.rule)},
           {"environment", c.environment},
@@ -64,6 +63,14 @@ Json tabular_configuration_json(const TabularConfiguration& c) {
           {"evaluation", {{"look_every", c.look_every}, {"stop_at_error", c.stop_at_error}}}};
 }
 
+}  // namespace
+
+Json tabular_configuration_json(const TabularConfiguration& c) {
+  Json json = table_options_json(c);
+  if (c.collect == CollectMode::kGpu) json["gpu_kernels"] = name_of(c.gpu_kernels);
+  return json;
+}
+
 Json tabular_record_json(const std::string& command, const TabularConfiguration& c, const Machine& machine,
                          const TabularResult& result) {
   Json json = record_header(command, tabular_configuration_json(c), machine);
@@ -90,6 +97,7 @@ Json tabular_record_json(const std::string& command, const TabularConfiguration&
   if (result.faults) json["faults"] = {{"ended", result.faults->ended}, {"replaced", result.faults->replaced}};
   json["reached"] = result.reached;
   json["values_digest"] = result.values_digest;
+  if (mode_of(c).collects_on_gpu) json["gpu"] = table_gpu_record_json(c.gpu_kernels);
   add_placement(json, mode_of(c).uses_mpi);
   const auto busy_threads = [&](int rank) {
     return rank < c.workers && c.step_cost.kind != StepCost::Kind::kWait ? 1 : 0;

@@ -207,9 +207,9 @@ TabularResult run_here(const TabularConfiguration& c, const std::atomic<bool>& s
   if (!mode.local_parameters) restore_shared_table(parts);
   run_experience(parts, mode);
   if (!looks) return result;
-  // Serial agents and workers with tables of their own have more state, and have saved it.
+  // Serial agents, a GPU and workers with tables of their own have more state, and have saved it.
   const bool saved = mode.local_parameters || (c.experience == Experience::kAgents && mode.one_worker);
-  if (!saved) keep_last_shared_table(parts);
+  if (!saved && !mode.collects_on_gpu) keep_last_shared_table(parts);
   result.seconds += seconds_before;
   result.error = largest_error(storage.q, result.goal.optimum.q, result.goal.pairs);
   result.own_error = largest_error(storage.q, result.goal.own.q, result.goal.pairs);
