@@ -1,6 +1,7 @@
 #include "runner/tabular/tabular_cells.hpp"
 
 #include "runner/tabular/tabular_free_ranks.hpp"
+#include "runner/tabular/tabular_gpu.hpp"
 #include "runner/tabular/tabular_pairs.hpp"
 #include "runner/tabular/tabular_rounds.hpp"
 #include "runner/tabular/tabular_servers.hpp"
@@ -10,9 +11,8 @@ namespace {
 
 // Empty if the combination makes sense.
 std::string why_not(const TabularConfiguration& c) {
-  if (c.collect == CollectMode::kGpu) {
-    return "prl train has no GPU mode for tables, whose kernels experiments/gpu.sh runs; use --collect threads or "
-           "processes";
+  if (c.collect == CollectMode::kGpu && c.agreement != TableAgreement::kShared) {
+    return "the threads of a GPU all update one table; use --agreement shared";
   }
   if (c.agreement == TableAgreement::kAllReduce) {
     return "tables have no all-reduce, since partition already sums a batch's updates at the worker that owns each "
@@ -32,8 +32,9 @@ std::string why_not(const TabularConfiguration& c) {
   }
   if (!serial && c.agreement == TableAgreement::kNone)
     return "several workers need a way to share the table; use --agreement partition or shared";
-  if (draws && c.experience == Experience::kAgents) {
-    return "servers and gossip learn from sampled transitions; use --experience model or pool";
+  if (c.has_server() && c.agreement != TableAgreement::kServer && c.experience == Experience::kAgents) {
+    return "servers of experience and of gradients learn from sampled transitions; use --agreement server or gossip, "
+           "or q-learning with --experience model or pool";
   }
   if (c.experience == Experience::kAgents && c.agreement == TableAgreement::kPartition) {
     return "agents act on the newest values, but partition updates the table only after each batch; use --agreement "
@@ -66,16 +67,25 @@ void describe_local_tables(const TabularConfiguration& c, TabularMode& mode) {
     mode.steps_at_once = c.steps_of_round();
     mode.defining_options = {"workers", "local_updates"};
     if (c.gossips()) mode.defining_options.emplace_back("graph");
-    mode.learn = {run_in_rounds, run_in_rounds};
+    mode.learn = {run_in_rounds, run_in_rounds, run_agents_in_rounds};
   } else if (mode.uses_mpi) {
     // Beside each worker that gossips, a thread answers its neighbours.
     mode.concurrent_mpi_calls = c.gossips();
-    mode.learn = {run_free_ranks, run_free_ranks};
+    mode.learn = {run_free_ranks, run_free_ranks, run_agents_on_free_ranks};
   } else if (c.gossips()) {
-    mode.learn = {run_in_pairs, run_in_pairs};
+    mode.learn = {run_in_pairs, run_in_pairs, run_agents_in_pairs};
   } else {
-    mode.learn = {run_with_server, run_with_server};
+    mode.learn = {run_with_server, run_with_server, run_agents_with_server};
   }
+}
+
+// The kernels draw their own samples, so they need no source.
+void describe_gpu_table(const TabularConfiguration& c, TabularMode& mode) {
+  mode.collects_on_gpu = true;
+  mode.needs_gpu = c.gpu_kernels == GpuKernels::kDevice;
+  mode.defining_options = {"collect"};
+  const auto from_samples = [](const TabularParts& parts, const auto& /*source*/) { run_table_on_gpu(parts); };
+  mode.learn = {from_samples, from_samples, run_table_on_gpu};
 }
 
 }  // namespace
@@ -89,7 +99,9 @@ TabularMode mode_of(const TabularConfiguration& c) {
   mode.serving_ranks = c.serving_ranks();
   mode.asynchronous = c.schedule == Schedule::kFreeRunning;
   mode.has_checkpoints = !mode.asynchronous || c.agreement == TableAgreement::kShared;
-  if (c.in_batches()) {
+  if (c.collect == CollectMode::kGpu) {
+    describe_gpu_table(c, mode);
+  } else if (c.in_batches()) {
     describe_batches(c, mode);
   } else if (c.gossips() || c.has_server()) {
     describe_local_tables(c, mode);
@@ -104,8 +116,11 @@ TabularMode mode_of(const TabularConfiguration& c) {
 TableAgreement usual_agreement(const TabularConfiguration& c) {
   if (c.collect == CollectMode::kSerial) return TableAgreement::kNone;
   if (c.collect == CollectMode::kMpi) return TableAgreement::kServer;
+  if (c.collect == CollectMode::kGpu) return TableAgreement::kShared;
   return c.experience == Experience::kAgents ? TableAgreement::kShared : TableAgreement::kPartition;
 }
+
+int usual_agents(const TabularConfiguration& c) { return c.collect == CollectMode::kGpu ? 1024 : c.workers; }
 
 Schedule usual_schedule(TableAgreement agreement) {
   const bool free = agreement == TableAgreement::kShared || agreement == TableAgreement::kGradients;

@@ -64,6 +64,7 @@ struct TabularConfiguration {
   int record_points = kRecordPoints;
   int final_episodes = 100;                   // that the greedy policy plays at the end
   std::optional<double> stop_at_return = {};  // the run ends once the greedy policy holds it
+  GpuKernels gpu_kernels = GpuKernels::kDevice;
 
   bool oversubscribed(int usable_cores) const {
     return workers > usable_cores && step_cost.kind != StepCost::Kind::kWait;
