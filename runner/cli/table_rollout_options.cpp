@@ -35,6 +35,8 @@ void add_table_rollout_options(CLI::App& command, TrainOptions& options) {
   command.add_option("--experience", only_rollouts, "workers send their transitions to one learner")
       ->type_name("rollouts");
   const auto only_none = [](const std::string& agreement) {
+    require(agreement != "all-reduce" && agreement != "hogwild",
+            fmt::format("--agreement {} combines gradients, and a table has none: omit it", agreement));
     require(agreement == "none", needs_built_in_task("--agreement " + agreement));
   };
   command.get_option("--agreement")->each(only_none)->description("a table from rollouts takes only none");
