@@ -24,7 +24,10 @@ _MODE_WORDS = {
     "GPU": "gpu",
 }
 _COST = r"(?:/(?:HalfCheetah-v5|busy:\w+))?"
-_MAIN_MODE = r"(?:threads|processes|mpi)(?:_agents_shared|_model_experience)?/workers:2|gpu(?:_learner)?/workers:1|auto"
+_MAIN_MODE = (
+    r"(?:threads|processes|mpi)(?:_agents_shared|_model_experience)?/workers:2|mpi_agents_server/workers:2"
+    r"|gpu(?:_learner|_agents_shared|_model_shared)?/workers:1|auto"
+)
 # The rows of the manual's two pictures, by the word that selects them.
 PICTURES = {
     "five-modes": rf"^[^/]+/round/(?:{_MAIN_MODE}){_COST}$",

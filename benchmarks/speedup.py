@@ -19,6 +19,7 @@ _WORKERS = re.compile(r"/(?:workers|threads|cores):(\d+)")
 # A parallel row, and the serial row that does the same work. The first pattern that matches counts.
 _SERIAL_ROWS = (
     (r"ppo/round/gpu\w*/workers:1", "ppo/round/serial/workers:1/preset:fast"),
+    (r"([^/]+/round)/gpu_(agents|model|pool)_shared/workers:1", r"\1/serial_\2/workers:1/states:4096"),
     (r"(ppo/update/\w+)/divided/.*", r"\1/flat/threads:1"),
     (r"([^/]+/round)/auto(.*)", r"\1/serial/workers:1\2"),
     (r"([^/]+/round)/[a-z]+_(agents|model|pool)\w*/workers:\d+(?:/ranks:\d+)?(.*)", r"\1/serial_\2/workers:1\3"),

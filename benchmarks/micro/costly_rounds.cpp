@@ -6,7 +6,8 @@
 //   ALGORITHM/round/auto[/HalfCheetah-v5|/busy:T]   --workers auto, after its first trials
 //   ppo/round/serial/workers:1/preset:fast          the serial row of PPO's GPU rows with cheap steps
 //
-// MODE is serial, threads, processes, mpi or gpu_learner. The agents of a tabular algorithm share one table.
+// MODE is serial, threads, processes, mpi or gpu_learner. The agents of a tabular algorithm share one table, or on
+// MPI a synchronous parameter server.
 #include <optional>
 #include <set>
 #include <string>
@@ -117,16 +118,18 @@ void register_algorithm(const std::string& algorithm) {
 }
 
 void register_table(const std::string& algorithm) {
-  for (const auto collect : {CollectMode::kSerial, CollectMode::kThreads, CollectMode::kProcesses}) {
+  for (const auto collect : {CollectMode::kSerial, CollectMode::kThreads, CollectMode::kProcesses, CollectMode::kMpi}) {
     for (const int workers : counts_of(collect)) {
       TabularOptions options;
       options.algorithm = algorithm;
       options.step_cost = "busy:1us";
       options.base.collect = collect;
       options.base.workers = workers;
-      std::string stem = algorithm + "/round/" + name_of(collect);
-      stem += collect == CollectMode::kSerial ? "_agents" : "_agents_shared";
-      register_workers(stem, workers, 0, "/" + options.step_cost,
+      std::string stem = algorithm + "/round/" + name_of(collect) + "_agents";
+      if (collect != CollectMode::kSerial) stem.append("_").append(name_of(usual_agreement(options.base)));
+      const bool mpi = collect == CollectMode::kMpi;
+      if (mpi) options.base.local_updates = kLocalAgentSteps;
+      register_workers(stem, workers, mpi ? workers : 0, "/" + options.step_cost,
                        [options](benchmark::State& state) { measure_table(state, options); });
     }
   }

@@ -4,6 +4,8 @@
 //   ALGORITHM/round/gpu.../workers:1[/kernels:host]   with 64x64 networks; gpu_kernels is --gpu-learner kernels
 //   ALGORITHM/round/gpu_learner/workers:1[/kernels:host]   the serial row with --device cuda
 //   q-learning|sarsa/round/COLLECT_EXPERIENCE[_AGREEMENT]/workers:W   16,384 updates of FrozenLake-v1's table
+//   q-learning|sarsa/round/COLLECT_agents_server|gossip[_free]/workers:W   with --local-updates 256
+//   q-learning|sarsa/round/gpu_EXPERIENCE_shared/workers:1[/kernels:host]   their serial rows end in /states:4096
 //
 // A row uses CartPole-v1 if it can, else Pendulum-v1 or simple_spread_v4. W goes up to the machine's cores. REINFORCE
 // has a learning rate of 0, because its rounds are whole episodes, which would grow as it learns.
@@ -54,27 +56,37 @@ void measure(benchmark::State& state, RunConfiguration c) {
   time_rounds(state, c);
 }
 
+namespace {
+
+// Skips the row if the GPU is missing. A child process probes it, since the driver starts threads, after which forking
+// is unsafe.
+bool finds_gpu(benchmark::State& state, bool needs_kernels, bool needs_torch) {
+  const auto probe = [&](RoundMeasurements&) {
+    const CudaDeviceAnswer answer = needs_kernels ? find_cuda_device() : CudaDeviceAnswer{};
+    if (needs_kernels && !answer.device) throw DeviceError(answer.reason);
+    if (!needs_torch) return;
+    if (const std::string obstacle = why_no_torch_gpu(); !obstacle.empty()) throw DeviceError(obstacle);
+  };
+  try {
+    measure_in_child(1, probe, [](const RoundMeasurements&) {});
+  } catch (const std::runtime_error& error) {
+    skip_as_not_run(state, error.what());
+    return false;
+  }
+  return true;
+}
+
+}  // namespace
+
 void register_gpu(const std::string& stem, TrainOptions options, const std::string& suffix) {
   for (const GpuKernels kernels : {GpuKernels::kDevice, GpuKernels::kHost}) {
     options.base.gpu_kernels = kernels;
-    register_workers(
-        stem, 1, 0, suffix + (kernels == GpuKernels::kHost ? "/kernels:host" : ""), [options](benchmark::State& state) {
-          // A child process probes the GPU, since the driver starts threads, after which forking is unsafe.
-          try {
-            measure_in_child(
-                1,
-                [&](RoundMeasurements&) {
-                  const CudaDeviceAnswer answer = options.base.needs_gpu() ? find_cuda_device() : CudaDeviceAnswer{};
-                  if (options.base.needs_gpu() && !answer.device) throw DeviceError(answer.reason);
-                  if (options.base.device != Device::kCuda || options.base.gpu_kernels == GpuKernels::kHost) return;
-                  if (const std::string obstacle = why_no_torch_gpu(); !obstacle.empty()) throw DeviceError(obstacle);
-                },
-                [](const RoundMeasurements&) {});
-          } catch (const std::runtime_error& error) {
-            return skip_as_not_run(state, error.what());
-          }
-          measure(state, configure(options));
-        });
+    register_workers(stem, 1, 0, suffix + (kernels == GpuKernels::kHost ? "/kernels:host" : ""),
+                     [options](benchmark::State& state) {
+                       const RunConfiguration& c = options.base;
+                       const bool needs_torch = c.device == Device::kCuda && c.gpu_kernels == GpuKernels::kDevice;
+                       if (finds_gpu(state, c.needs_gpu(), needs_torch)) measure(state, configure(options));
+                     });
   }
 }
 
@@ -121,8 +133,37 @@ void measure_table(benchmark::State& state, TabularOptions options) {
 
 namespace {
 
-void register_cell(const TabularCell& cell, int workers) {
+bool has_local_agents(const TabularCell& cell) {
+  return cell.experience == Experience::kAgents &&
+         (cell.agreement == TableAgreement::kServer || cell.agreement == TableAgreement::kGossip);
+}
+
+// A GPU's threads would queue for FrozenLake's 64 cells, so these rows and their serial row have a larger table.
+void register_gpu_table(const TabularCell& cell) {
   TabularOptions options;
+  options.algorithm = name_of(cell.rule);
+  options.base.experience = cell.experience;
+  options.base.environment = "RandomMdp-S4096-A4";
+  options.base.setting.gamma = 0.8;  // finding Q* before each repetition then takes few sweeps
+  const std::string experience = name_of(cell.experience);
+  register_workers(options.algorithm + "/round/serial_" + experience, 1, 0, "/states:4096",
+                   [options](benchmark::State& state) { measure_table(state, options); });
+  options.base.collect = CollectMode::kGpu;
+  const std::string stem = options.algorithm + "/round/gpu_" + experience + "_shared";
+  register_workers(stem, 1, 0, "", [options](benchmark::State& state) {
+    if (finds_gpu(state, true, false)) measure_table(state, options);
+  });
+  options.base.gpu_kernels = GpuKernels::kHost;
+  register_workers(stem, 1, 0, "/kernels:host", [options](benchmark::State& state) {
+    state.SetLabel(kHostKernelsLabel);
+    measure_table(state, options);
+  });
+}
+
+void register_cell(const TabularCell& cell, int workers, Schedule schedule) {
+  TabularOptions options;
+  options.schedule = schedule;
+  if (has_local_agents(cell)) options.base.local_updates = kLocalAgentSteps;
   options.algorithm = name_of(cell.rule);
   options.agreement = cell.agreement;
   options.base.collect = cell.collect;
@@ -138,6 +179,7 @@ void register_cell(const TabularCell& cell, int workers) {
   }
   std::string mode = name_of(cell.collect) + "_" + name_of(cell.experience);
   if (cell.agreement != TableAgreement::kNone) mode.append("_").append(name_of(cell.agreement));
+  if (schedule != usual_schedule(cell.agreement)) mode.append("_free");
   register_workers(options.algorithm + "/round/" + mode, c.workers,
                    cell.collect == CollectMode::kMpi ? c.workers + c.serving_ranks() : 0, "",
                    [options](benchmark::State& state) { measure_table(state, options); });
@@ -152,8 +194,15 @@ void register_round_matrix() {
   for (const std::string_view algorithm : rule_names()) register_gpu_learner(algorithm);
   for (const TabularCell& cell : all_tabular_cells()) {
     if (!cell.available) continue;
+    if (cell.collect == CollectMode::kGpu) {
+      register_gpu_table(cell);
+      continue;
+    }
     const std::set<int> counts = cell.collect == CollectMode::kSerial ? std::set{1} : worker_counts();
-    for (const int workers : counts) register_cell(cell, workers);
+    for (const int workers : counts) {
+      register_cell(cell, workers, usual_schedule(cell.agreement));
+      if (has_local_agents(cell)) register_cell(cell, workers, Schedule::kFreeRunning);
+    }
   }
   register_costly_rounds();
 }

@@ -11,6 +11,9 @@
 
 namespace prl {
 
+// The steps between synchronisations of a worker whose agents have a table of their own.
+inline constexpr int kLocalAgentSteps = 256;
+
 // The options of the cell's row with cheap steps.
 TrainOptions options_of(const Cell& cell, int workers);
 

@@ -12,7 +12,8 @@ from program import PRL, missing_gpu
 from benchmarks.matrix_figure import matrix_figure, speedups
 from benchmarks.programs import find_benchmarks, run_launch
 from benchmarks.run_all import run_program, select
-from benchmarks.table import was_not_run
+from benchmarks.speedup import serial_name
+from benchmarks.table import short_name, was_not_run
 
 
 @pytest.fixture(scope="module")
@@ -30,6 +31,8 @@ def test_every_pair_of_prl_list_has_a_row_and_no_other(rows):
         parts = [cell.get(key) for key in ("collect", "experience", "inference", "agreement", "schedule")]
         if cell["available"]:
             wanted.add((cell["algorithm"], "_".join(words.get(p, p) for p in parts if p and p not in plain)))
+            if cell.get("experience") == "agents" and cell["agreement"] in ("server", "gossip"):
+                wanted.add((cell["algorithm"], f"{cell['collect']}_agents_{cell['agreement']}_free"))
     found = (re.match(r"([^/]+)/round/([^/]+)/workers:\d", row.name) for row in rows)
     assert {match.groups() for match in found if match} == wanted
 
@@ -47,6 +50,13 @@ def test_rows_of_each_kind_run_and_are_drawn(rows):
     assert b"<svg" in matrix_figure(matrix)
 
 
+@pytest.mark.parametrize("algorithm", ["q-learning", "sarsa"])
+def test_a_tables_agents_have_every_parallel_mode_and_its_serial_row(rows, algorithm):
+    names = [row.name for row in select(rows, "five-modes") if re.match(rf"{algorithm}/round/\w+_agents", row.name)]
+    assert {re.split("[/_]", name)[2] for name in names} >= {"threads", "processes", "mpi", "gpu"}
+    assert set(map(serial_name, names)) <= {short_name(row.name) for row in rows}
+
+
 def test_a_modules_rows_run_and_say_why_they_do_not_without_pytorch(rows, monkeypatch, tmp_path):
     chosen = select(rows, "^ppo/(update/d4|round/serial/workers:1)/module:mlp")
     update, whole_round = run_launch(chosen, ["--benchmark_min_time=0.001"], HANG_SECONDS)["benchmarks"]
@@ -61,7 +71,12 @@ def test_a_modules_rows_run_and_say_why_they_do_not_without_pytorch(rows, monkey
 
 @pytest.mark.parametrize(
     "pattern",
-    ["^gpu/q_learning_swept/states:16(/|$)", "^a2c/round/gpu/", "^sac/round/gpu_learner/workers:1(/kernels:host)?$"],
+    [
+        "^gpu/q_learning_swept/states:16(/|$)",
+        "^a2c/round/gpu/",
+        "^sarsa/round/gpu_",
+        "^sac/round/gpu_learner/workers:1(/kernels:host)?$",
+    ],
 )
 def test_a_gpu_row_runs_on_the_host_and_says_why_it_does_not_on_a_device(rows, pattern):
     device, host = run_launch(select(rows, pattern), ["--benchmark_min_time=0.001"], HANG_SECONDS)["benchmarks"]
