@@ -28,7 +28,7 @@ _PLACES = FIVE_MODES | {"auto": "auto"}
 _UNDECIDED = "#c9cdd2"
 _KEY = "Speedup over the serial run.   Blue: faster.   Red: slower.   Grey: undecided.   *: oversubscribed.   "
 _WORDS = {"split": "all-reduce", "remote": "central inference", "free": "async", "kernels": "own kernels"}
-_EXPERIENCE = ("agents", "model", "pool")
+_EXPERIENCE = ("agents", "model", "pool", "rollouts")
 # The headings of the figure's columns in their order, by what follows the place in a mode of a Matrix.
 _COMMON_VARIANTS = {"all-reduce": "all-reduce", "pipelined": "pipelined", "async": "asynchronous"}
 _VARIANTS = _COMMON_VARIANTS | {
@@ -39,6 +39,7 @@ _VARIANTS = _COMMON_VARIANTS | {
     "gossip": "gossip",
     "gossip, async": "asynchronous gossip",
     "hogwild, async": "Hogwild",
+    "": "central learner",
     "partition": "partitioned table",
     "shared": "shared table",
     "experience": "experience server",
@@ -186,6 +187,14 @@ def matrix_figure(matrix: Matrix, origin: str = "") -> bytes:
         return svg_bytes(figure)
 
 
+def _explain_missing_gpu_cells(axes: Axes, panel: Matrix) -> None:
+    """A table's agents step inside the GPU's kernel, where CPU time cannot be added to a step."""
+    column = list(_PLACES).index("gpu")
+    for line, row in enumerate(panel):
+        if ", agents/" in row:
+            axes.text(column, line, "only with\ncheap steps", ha="center", va="center", fontsize=7, color=GREY)
+
+
 def five_modes_figure(matrix: Matrix, origin: str = "") -> bytes:
     """The picture of the five modes and auto, with cheap steps beside costly ones."""
     panels: dict[str, Matrix] = {}
@@ -199,6 +208,7 @@ def five_modes_figure(matrix: Matrix, origin: str = "") -> bytes:
         grid = figure.subplots(1, len(panels), squeeze=False)
         for axes, (title, panel) in zip(grid.flat, panels.items(), strict=True):
             _panel(axes, panel, list(_PLACES), with_intervals=True)
+            _explain_missing_gpu_cells(axes, panel)
             axes.set_title(title)
             axes.set_ylim(rows - 0.5, -0.5)
         figure.supxlabel(_KEY + origin, fontsize=9)

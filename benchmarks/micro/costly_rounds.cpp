@@ -5,6 +5,7 @@
 //   ALGORITHM/round/MODE/workers:W/busy:T           the others, with T of CPU time added to each step
 //   ALGORITHM/round/auto[/HalfCheetah-v5|/busy:T]   --workers auto, after its first trials
 //   ppo/round/serial/workers:1/preset:fast          the serial row of PPO's GPU rows with cheap steps
+//   q-learning|sarsa/round/MODE_rollouts/workers:W[/busy:20us]   a table from rollouts of Taxi-v4
 //
 // MODE is serial, threads, processes, mpi or gpu_learner. The agents of a tabular algorithm share one table, or on
 // MPI a synchronous parameter server.
@@ -135,12 +136,35 @@ void register_table(const std::string& algorithm) {
   }
 }
 
+// These are the modes that a Python environment gets.
+void register_table_from_rollouts(const std::string& algorithm, const std::string& step_cost) {
+  const std::string suffix = step_cost == "none" ? "" : "/" + step_cost;
+  for (const auto collect : {CollectMode::kSerial, CollectMode::kThreads, CollectMode::kProcesses, CollectMode::kMpi}) {
+    for (const int workers : counts_of(collect)) {
+      TrainOptions options;
+      options.table = true;
+      options.algorithm = algorithm;
+      options.step_cost = step_cost;
+      options.base.environment = "Taxi-v4";
+      options.base.warmup_rounds = 1;
+      set_mode({.collect = collect}, workers, options.base);
+      const int ranks = collect == CollectMode::kMpi ? workers : 0;
+      const std::string stem = algorithm + "/round/" + name_of(collect) + "_rollouts";
+      register_workers(stem, workers, ranks, suffix, rounds_of(options));
+    }
+  }
+}
+
 }  // namespace
 
 void register_costly_rounds() {
   register_workers("ppo/round/serial", 1, 0, "/preset:fast", rounds_of(options_of(find_cell("ppo", {}), 1)));
   for (const std::string_view algorithm : rule_names()) register_algorithm(std::string(algorithm));
-  for (const std::string_view algorithm : tabular_rule_names()) register_table(std::string(algorithm));
+  for (const std::string_view algorithm : tabular_rule_names()) {
+    register_table(std::string(algorithm));
+    register_table_from_rollouts(std::string(algorithm), "none");
+    register_table_from_rollouts(std::string(algorithm), "busy:20us");
+  }
 }
 
 }  // namespace prl

@@ -27,6 +27,8 @@ def test_every_pair_of_prl_list_has_a_row_and_no_other(rows):
     plain = ("workers", "none", "lock-step")
     wanted = {("ppo", "gpu_kernels")}
     wanted |= {(cell["algorithm"], "gpu_learner") for cell in listed["cells"]}
+    places = ("serial", "threads", "processes", "mpi")
+    wanted |= {(cell["algorithm"], f"{place}_rollouts") for cell in listed["tabular_cells"] for place in places}
     for cell in listed["cells"] + listed["tabular_cells"]:
         parts = [cell.get(key) for key in ("collect", "experience", "inference", "agreement", "schedule")]
         if cell["available"]:

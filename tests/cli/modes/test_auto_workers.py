@@ -135,7 +135,7 @@ def test_the_advised_environments_can_share_a_round(tmp_path, options):
         ("--learner-threads 2", "--learner-threads"),
         ("--trace t.json", "--trace"),
         ("--grain 1", "--grain"),
-        ("--algorithm q-learning", "table"),
+        ("--algorithm q-learning --experience model", "--experience model"),
     ],
 )
 def test_what_cannot_adapt_is_refused(tmp_path, options, cause):
