@@ -1,5 +1,7 @@
-"""Study folders that `prl reproduce --study` and `--env` of release 96d99820 wrote are redrawn and resumed."""
+"""The results that `prl reproduce` of earlier releases wrote are redrawn and resumed."""
 
+import json
+import lzma
 import shutil
 import tarfile
 
@@ -8,6 +10,7 @@ from program import ROOT, read_json, run
 from released_columns import changed_headers
 
 import prl
+from plots.report import write_report
 
 RELEASE = ROOT / "tests/released/96d99820"
 PROBLEM = "--env CartPole-v1 --hidden 8 --envs 4 --steps-per-round 128 --epochs 1 --steps 1280 --workers 2 --budget 1h"
@@ -82,3 +85,14 @@ def test_the_same_command_resumes_a_folder(tmp_path, name):
             pytest.skip("the files were written with fused multiply-add, and results without it differ by rounding")
         if record["configuration"]["schedule"] != "free-running":
             assert record["parameters_digest"] == old[key]["parameters_digest"], key
+
+
+def test_the_quick_run_of_74091d9e_keeps_its_values_and_columns(tmp_path, monkeypatch):
+    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)
+    records = RELEASE.with_name("74091d9e") / "quick.tar.xz"
+    released = json.loads(lzma.decompress(records.with_name("values.json.xz").read_bytes()))[records.name]
+    write_report(records, tmp_path)
+    today = {name: row["value"] for name, row in estimates_in(tmp_path).items()}
+    assert released and released.keys() <= today.keys()
+    assert {name for name, value in released.items() if today[name] != pytest.approx(value)} == set()
+    assert changed_headers(tmp_path, records.name, "74091d9e") == {}

@@ -1,4 +1,4 @@
-"""Every flag of fe86b803 and 5e01ed61 is still offered, with each of its choices."""
+"""Every flag of the releases that have a flags.toml is still offered, with each of its choices."""
 
 import re
 import subprocess
