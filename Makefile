@@ -138,13 +138,16 @@ reproduce: $(build_dir)/configured.stamp $(python_packages) $(reproduce_needs) |
 
 # CTEST_ARGS may name any test, so it selects from all of them.
 ALL ?= $(if $(CTEST_ARGS),1,0)
-ifneq (,$(and $(filter test,$(MAKECMDGOALS)),$(filter-out 0 1 rest pages,$(ALL))))
-  $(error ALL=$(ALL) is not known; it is one of: 0 1 rest pages)
+ifneq (,$(and $(filter test,$(MAKECMDGOALS)),$(filter-out 0 1 rest pages program reports,$(ALL))))
+  $(error ALL=$(ALL) is not known; it is one of: 0 1 rest pages program reports)
 endif
-all_tests := $(filter 1 rest,$(ALL))
+all_tests := $(filter 1 rest program reports,$(ALL))
 test_labels_0 := --label-regex main
 test_labels_rest := --label-exclude main
 test_labels_pages := --label-regex pages
+# These two divide ALL=rest between the parts of .ci/run.
+test_labels_program := --label-exclude 'main|reports'
+test_labels_reports := --label-regex reports
 test_programs := $(if $(filter pages,$(ALL)),$(program_targets),main_test_programs)
 test_progress := $(build_dir)/test_progress.log
 

@@ -254,17 +254,25 @@ function(prl_add_long_pytest name cost)
   prl_add_pytest(${name} --dist loadfile ${prl_without_main_pytests} ${ARGN})
   set_tests_properties(pytest_${name} PROPERTIES COST ${cost} PROCESSORS ${prl_half_of_cores} DEPENDS "${prl_short_tests}")
 endfunction()
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS report_tests.txt)
+file(STRINGS report_tests.txt prl_report_pytests REGEX "^tests/")
+list(TRANSFORM prl_report_pytests PREPEND --ignore= OUTPUT_VARIABLE prl_without_report_pytests)
 # xdist would leave the files with the fewest tests to the end, and some of those take longest.
-prl_add_long_pytest(cli 1000 -n ${prl_cores_and_one} --no-loadscope-reorder
-  --ignore ${prl_counts_processes} --deselect ${prl_counts_namespaces} tests/cli)
+prl_add_long_pytest(cli 800 -n ${prl_cores_and_one} --no-loadscope-reorder
+  --ignore ${prl_counts_processes} ${prl_without_report_pytests} tests/cli)
+prl_add_long_pytest(cli_reports 250 -n ${prl_half_and_one} --no-loadscope-reorder
+  --deselect ${prl_counts_namespaces} ${prl_report_pytests})
 prl_add_long_pytest(python 200 -n ${prl_half_and_one} tests/python tests/experiments tests/tools)
 # `make test ALL=pages` runs this group alone, and builds only the program for it.
 prl_add_long_pytest(pages 100 -n ${prl_cores} tests/plots)
 set_tests_properties(pytest_pages PROPERTIES LABELS pages)
 if(PRL_NATIVE AND CMAKE_BUILD_TYPE STREQUAL "Release")
   prl_add_long_pytest(package 150 -n 2 tests/package)
+  set_tests_properties(pytest_package PROPERTIES LABELS reports)
 endif()
 prl_add_long_pytest(benchmarks 70 -n ${prl_half_and_one} tests/benchmarks)
+# `.ci/run reports` runs the tests with this label, and `.ci/run program` all others.
+set_property(TEST pytest_cli_reports pytest_python pytest_pages pytest_benchmarks APPEND PROPERTY LABELS reports)
 
 # Tests start some thousand interpreters, which would each compile the same modules. All ranks are on this host, so
 # Open MPI need not search for network hardware at each launch. The idle threads of NumPy's BLAS and of PyTorch would

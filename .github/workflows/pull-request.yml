@@ -25,6 +25,10 @@ env:
 
 jobs:
   check:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [program, reports]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -38,8 +42,10 @@ jobs:
         uses: actions/cache@v6
         with:
           path: .cache/ccache
-          key: ccache-${{ github.sha }}
-          restore-keys: ccache-
+          key: ccache-${{ matrix.part }}-${{ github.sha }}
+          restore-keys: |
+            ccache-${{ matrix.part }}-
+            ccache-
 
       # actions/cache would save nothing after a failed step.
       - name: Restore the list of files that have passed clang-tidy
@@ -54,19 +60,20 @@ jobs:
           sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
           tools/system_packages.sh build/setup.log isolation
 
-      # The quick checks come first, and each check runs even if an earlier one has failed.
-      - name: Lint
-        run: make lint
+      - name: Run this part of the checks
+        env:
+          PART: ${{ matrix.part }}
+        run: .ci/run "$PART"
 
       - name: Keep the list of files that have passed clang-tidy
-        if: ${{ !cancelled() }}
+        if: ${{ !cancelled() && matrix.part == 'program' }}
         uses: actions/cache/save@v6
         with:
           path: ~/.cache/prl
           key: clang-tidy-${{ github.sha }}
 
-      - name: Build the manual
-        if: ${{ !cancelled() }}
+      - name: Add the stored reports to the manual
+        if: ${{ !cancelled() && matrix.part == 'reports' }}
         run: make docs REPORTS=1
 
       - name: Keep the manual
@@ -76,22 +83,6 @@ jobs:
           name: manual
           path: build/site/
           if-no-files-found: ignore
-
-      - name: Test the pages
-        if: ${{ !cancelled() }}
-        run: make test ALL=pages
-
-      - name: Run the other tests
-        if: ${{ !cancelled() }}
-        run: make test ALL=1 CTEST_ARGS="--exclude-regex pytest_pages"
-
-      - name: Reproduce the smoke profile
-        if: ${{ !cancelled() }}
-        run: make reproduce PROFILE=smoke
-
-      - name: Check that every study has measured rows
-        if: ${{ !cancelled() }}
-        run: .venv/bin/python -m experiments.check_report --profile smoke
 
       - name: Keep the report
         if: always()

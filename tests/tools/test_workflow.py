@@ -34,8 +34,9 @@ def test_make_accepts_its_commands_and_they_cover_the_local_checks() -> None:
     for words in commands:
         dry_run = subprocess.run([*words, "--dry-run"], cwd=ROOT, capture_output=True, text=True)
         assert dry_run.returncode == 0, dry_run.stderr
-    local = re.findall(r"section \S+ make (\w+)", (ROOT / ".ci/run").read_text())
-    assert local and set(local) <= {words[1] for words in commands}
+    job = yaml.safe_load(WORKFLOW.read_text())["jobs"]["check"]
+    assert set(job["strategy"]["matrix"]["part"]) == set(re.findall(r"in_part (\w+)", (ROOT / ".ci/run").read_text()))
+    assert commands_of(".ci/run") == [[".ci/run", "$PART"]]
 
 
 def test_the_regression_check_accepts_its_options() -> None:
