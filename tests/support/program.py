@@ -6,6 +6,7 @@ Every program runs in a session of its own. Its processes are those of that sess
 from __future__ import annotations
 
 import functools
+import io
 import json
 import os
 import shutil
@@ -51,6 +52,7 @@ SHORTER_WAIT = ["--step-cost", "wait:62.5ms"]
 LOOKS_AT_REST = 12
 # The share of a core above which a process is at work, however often it sleeps. A waiting MPI rank takes a twentieth.
 MOST_CPU_SHARE_AT_REST = 0.5
+_START_UP_CPU_SECONDS = 0.2
 
 
 @dataclass(frozen=True)
@@ -154,8 +156,27 @@ class Program:
         if self._waits_long:
             self.await_rest()
         else:
-            time.sleep(0.4)
+            self._await_end_of_start_up()
         return sorted(self.workers())
+
+    def _await_end_of_start_up(self) -> None:
+        """Waits until each process has computed more than a start takes, or has often been found waiting for a step.
+
+        A process that is only queued for a core makes no progress by either measure.
+        """
+        used = {pid: _processor_seconds(pid) for pid in self.members()}
+        threads = {pid: _threads_of([pid]) for pid in used}
+        looks_at_rest = dict.fromkeys(used, 0)
+
+        def has_started(pid: int) -> bool:
+            before = threads[pid]
+            threads[pid] = _threads_of([pid])
+            if _only_waited(before, threads[pid]):
+                looks_at_rest[pid] += 1
+            return looks_at_rest[pid] >= LOOKS_AT_REST or _processor_seconds(pid) - used[pid] >= _START_UP_CPU_SECONDS
+
+        # The list makes every look visit every process.
+        self.await_condition(lambda: all([has_started(pid) for pid in used]), "finish its start")
 
     def await_rest(self) -> None:
         """Waits until start-up and warm-up are over and all that is left to do is to wait for steps, however long it takes."""
@@ -177,8 +198,10 @@ class Program:
             time.sleep(0.02)
 
     def errors(self) -> str:
-        self._errors.seek(0)
-        return self._errors.read()
+        # The running program shares the file's offset, so a seek would make it overwrite its earlier lines.
+        descriptor = self._errors.fileno()
+        written = os.pread(descriptor, os.fstat(descriptor).st_size, 0)
+        return io.TextIOWrapper(io.BytesIO(written), errors="replace").read()
 
     # How it ends
 
@@ -368,12 +391,18 @@ def rests(members: Callable[[], list[int]]) -> bool:
     for _ in range(LOOKS_AT_REST):
         time.sleep(0.02)
         now = _threads_of(members())
-        for thread, (state, sleeps) in now.items():
-            if thread not in before or state == "D" or (state == "R" and sleeps == before[thread][1]):
-                return False
+        if not _only_waited(before, now):
+            return False
         before = now
     most = MOST_CPU_SHARE_AT_REST * (time.monotonic() - started)
     return all(_processor_seconds(pid) - seconds < most for pid, seconds in used.items())
+
+
+def _only_waited(before: dict[str, tuple[str, int]], now: dict[str, tuple[str, int]]) -> bool:
+    for thread, (state, sleeps) in now.items():
+        if thread not in before or state == "D" or (state == "R" and sleeps == before[thread][1]):
+            return False
+    return True
 
 
 def _threads_of(pids: list[int]) -> dict[str, tuple[str, int]]:

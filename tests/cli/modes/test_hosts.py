@@ -8,13 +8,13 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
 from argparse import ArgumentTypeError
 from pathlib import Path
 from typing import Any
 
 import pytest
-from program import SHORTER_WAIT, PRL, ROOT, SMALL, read_json, skip_without_open_mpi, train
+from patience import eventually
+from program import SHORTER_WAIT, PRL, ROOT, SMALL, command_of, read_json, skip_without_open_mpi, train
 
 sys.path.insert(0, str(ROOT))
 
@@ -103,11 +103,11 @@ def test_the_relay_delays(tmp_path: Path) -> None:
     assert record["measured_link"]["one_way_seconds"] >= 0.002
 
 
-def namespaces() -> set[str]:
-    """Network namespaces that some process is in."""
+def namespaces(*programs: str) -> set[str]:
+    """Network namespaces that some process is in, or one of these programs."""
     found = set()
     for entry in os.listdir("/proc"):
-        if entry.isdigit():
+        if entry.isdigit() and (not programs or command_of(int(entry)) in programs):
             try:
                 found.add(os.readlink(f"/proc/{entry}/ns/net"))
             except OSError:
@@ -125,19 +125,14 @@ def test_nothing_is_left_however_it_ends(tmp_path: Path, number: signal.Signals)
     program = subprocess.Popen(
         arguments, cwd=ROOT, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True
     )
-    deadline = time.monotonic() + 300
-    while len(namespaces() - before) < 2 and time.monotonic() < deadline:
-        time.sleep(0.05)
-    assert len(namespaces() - before) >= 2
-    time.sleep(0.5)  # until mpirun and its daemons are there
+    # Once both hosts have a rank, mpirun and its daemons are there too. The kernel cuts a name after 15 letters.
+    assert eventually(lambda: len(namespaces("prl", "exchange_second") - before) >= 2)
     if number == signal.SIGINT:
         os.killpg(program.pid, number)  # as a terminal does
     else:
         os.kill(program.pid, number)
-    program.wait(10)
-    while namespaces() - before and time.monotonic() < deadline:
-        time.sleep(0.05)
-    assert not namespaces() - before
+    assert eventually(lambda: program.poll() is not None)
+    assert eventually(lambda: not namespaces() - before)
     folder = Path(tempfile.gettempdir(), f"prl-hosts-{os.getuid()}")
     assert not folder.exists() or not list(folder.iterdir())
 

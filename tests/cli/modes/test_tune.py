@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import signal
-import time
 from pathlib import Path
 from typing import Any
 
@@ -186,7 +185,6 @@ def test_a_killed_trial_loses_only_itself_and_is_run_again_on_resume(tmp_path: P
     study_file(tmp_path, train=SLOW)
     program = Program([*words_of("random", 2, "--workers 2"), "--progress", "none"], tmp_path)
     program.await_condition(lambda: len(trial_processes(program)) == 2, "start two trials")
-    time.sleep(0.3)
     os.kill(trial_processes(program)[0], signal.SIGKILL)
     outcome = program.finish()
     assert outcome.status == 0

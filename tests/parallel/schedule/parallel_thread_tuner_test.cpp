@@ -106,7 +106,77 @@ double worst_share_of_best(const Training& training, int cores, int rounds, int 
   return worst;
 }
 
+// Each core of a shared machine takes 1.65 times as long for a fifth of the time, in spells of about 0.4 s.
+class SlowSpells {
+ public:
+  SlowSpells(int cores, unsigned seed) : generator_(seed), spells_(static_cast<std::size_t>(cores)) {}
+
+  // The factor on the time of a phase that begins `now`. A phase waits for the slowest of its threads.
+  double slowdown(int threads, double now) {
+    for (Spell& spell : spells_) {
+      if (spell.end <= now) spell = {.is_slow = draw() < 0.2, .end = now - 0.32 * std::log(draw())};
+    }
+    return std::ranges::any_of(spells_.begin(), spells_.begin() + threads, &Spell::is_slow) ? 1.65 : 1.0;
+  }
+
+ private:
+  struct Spell {
+    bool is_slow = false;
+    double end = 0.0;
+  };
+
+  double draw() { return (static_cast<double>(generator_()) + 0.5) / 0x1p32; }
+
+  std::mt19937 generator_;
+  std::vector<Spell> spells_;
+};
+
+// The tuner's speed over that of all cores in the same spells, for rounds like those of PPO on HalfCheetah.
+// In the first `disturbed_rounds`, several threads are a little slower than one.
+double share_in_spells(int cores, int rounds, int disturbed_rounds, unsigned seed) {
+  ThreadTuner tuner(ladder(cores), ladder(cores));
+  SlowSpells spells(cores, seed);
+  double elapsed = 0.0;
+  double with_all_cores = 0.0;
+  for (int round = 0; round < rounds; ++round) {
+    const auto seconds_of = [&](double serial_seconds, int threads) {
+      if (round < disturbed_rounds && threads > 1) return 1.02 * serial_seconds;
+      return serial_seconds * (0.1 + 0.9 / threads) * spells.slowdown(threads, elapsed);
+    };
+    const double collecting = seconds_of(0.1, tuner.threads().collecting);
+    const double learning = seconds_of(0.05, tuner.threads().learning);
+    with_all_cores += seconds_of(0.15, cores);
+    tuner.add_round(collecting + learning, 512, learning);
+    elapsed += collecting + learning;
+  }
+  return with_all_cores / elapsed;
+}
+
+// The share that nine runs in ten reach.
+double usual_share_in_spells(int cores, int rounds, int disturbed_rounds) {
+  std::vector<double> shares(200);
+  for (unsigned seed = 0; seed < shares.size(); ++seed) {
+    shares[seed] = share_in_spells(cores, rounds, disturbed_rounds, seed);
+  }
+  std::ranges::sort(shares);
+  return shares[shares.size() / 10];
+}
+
 }  // namespace
+
+TEST_CASE("slow spells of single cores cost the tuner little in a short run") {
+  for (const int cores : {2, 8}) {
+    CAPTURE(cores);
+    CHECK(usual_share_in_spells(cores, 184, 0) > 0.93);
+  }
+}
+
+TEST_CASE("a long run makes up for a disturbed start") {
+  for (const int cores : {2, 8}) {
+    CAPTURE(cores);
+    CHECK(usual_share_in_spells(cores, 2000, 3) > 0.93);
+  }
+}
 
 TEST_CASE("the tuner comes near the best fixed threads within ten seconds") {
   for (const int cores : {2, 8, 64}) {
