@@ -34,7 +34,7 @@ from prl.measuring.control import OPTIONS as CONTROL_OPTIONS
 from prl.measuring.control import control_text
 from prl.measuring.decisions import Side, compared
 from prl.measuring.placement import by_placement
-from prl.measuring.ranking import Standings, ahead_sentence, rank
+from prl.measuring.ranking import Standings, ahead_sentence, provisional_sentences, rank
 from benchmarks.targets.rows import Sample
 from experiments.machine.build import Build, BuildError, describe_build
 from experiments.planning.profile import load_profile
@@ -265,6 +265,7 @@ def conclusion(measured: Sequence[Measured], problem: Sequence[str]) -> list[str
         return ["no mode is clearly faster than the serial code", promising, *level]
     is_outrun = any(parallel[other].gain.value > best.gain.value for other in standings.tied)
     said = [f"{'the simplest of the fastest' if is_outrun else 'the fastest'}: {label}, {figure}"]
+    said += provisional_sentences(best.gain.n)
     looks = [sample["cores"] for sample in (*best.samples, *serial) if "cores" in sample]
     for name, (share, own) in by_placement(best.speeds, _speeds(serial), placements(looks)).items():
         said.append(f"with the cores {name}, for {percent(share)} of the time: {number(own.value)} in {own.n} pairs")

@@ -3,6 +3,7 @@
 import math
 import random
 import shutil
+from dataclasses import replace
 
 import numpy as np
 import pytest
@@ -20,8 +21,8 @@ from plots.pages.standard.groups import groups_of
 from plots.records import load_records
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.race import Race
-from prl.measuring.estimates import speedup
-from prl.measuring.ranking import TOO_FEW_PAIRS, rank
+from prl.measuring.estimates import DEVIATION_OF_TURNS, speedup
+from prl.measuring.ranking import TOO_FEW_PAIRS, provisional_sentences, rank
 from prl.measuring.victory import is_victory
 from prl.modes import ALL_REDUCE
 
@@ -140,6 +141,37 @@ def test_an_equal_mode_wins_no_more_often_than_the_interval_allows(pairs):
     trials = [[generator.lognormvariate(0, 0.15) for _ in range(pairs)] for _ in range(1000)]
     victories = sum(is_victory(speedup(speeds, [1] * pairs)) for speeds in trials)
     assert 10 <= victories <= 40  # 2.5 % of the trials, within three deviations
+
+
+def share_of_false_winners(pairs, scatter):
+    """How often one of three modes that equal the serial run beats it in turns, if their ratios scatter so much."""
+    trials = np.random.default_rng(pairs).lognormal(0, scatter / math.sqrt(2), (600, 4, pairs))
+    winners = 0
+    for serial, *rivals in trials:
+        leads = [replace(speedup(speeds, serial, among=3), deviation=DEVIATION_OF_TURNS) for speeds in rivals]
+        winners += any(map(is_victory, leads))
+    return winners / len(trials)
+
+
+def test_three_pairs_seldom_name_a_false_winner_at_the_scatter_of_a_shared_xeon():
+    assert share_of_false_winners(3, 0.08) <= 0.04
+
+
+@pytest.mark.parametrize("pairs", [3, 4, 5, 6])
+def test_with_far_more_scatter_than_assumed_a_false_winner_is_rare_or_provisional(pairs):
+    assert provisional_sentences(pairs) or share_of_false_winners(pairs, 0.2) <= 0.07
+
+
+@pytest.mark.parametrize(("pairs", "gain", "is_provisional"), [(4, 1.5, True), (5, 1.5, False), (4, 0.9, False)])
+def test_the_answers_call_a_winner_from_few_pairs_provisional(pairs, gain, is_provisional):
+    speeds = samples((0.9, 0.9, gain), noise=0.003, pairs=pairs)
+    group = group_of(speeds)
+    answers = [
+        " ".join(said_by_make_modes(speeds)),
+        answer([group])[0],
+        recommendation(group.records, ranking_in(group), {cell: cell for cell in group.known}),
+    ]
+    assert ["provisional" in text for text in answers] == [is_provisional] * 3
 
 
 @pytest.mark.parametrize("pairs", [8, 10, 20])

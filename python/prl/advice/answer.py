@@ -12,7 +12,7 @@ from prl.advice.phrases import duration as duration
 from prl.advice.phrases import ratio_text as ratio_text
 from prl.losses import CAUSE_NAMES, LOSS_NAMES
 from prl.measuring.decisions import PRECISION
-from prl.measuring.ranking import ahead_sentence
+from prl.measuring.ranking import ahead_sentence, provisional_sentences
 from prl.modes import with_usual_names
 from prl.records import Record
 
@@ -129,6 +129,7 @@ def _advice(found: Record) -> Section:
         title += " in 1 pair." if pairs == 1 else f" in {pairs} pairs."
         if (best["speedup"]["low"] or 0) <= 1:
             lines.append("These launches do not prove it faster than serial.")
+        lines += provisional_sentences(pairs)
     if any(row.get("tied") and row["speed_over_leader"]["value"] > 1 + PRECISION for row in others):
         lines.append("A tied mode looked faster, and a larger --budget may tell them apart.")
     lines += [*_sameness(found), *_losses(best), *_notes(found, best)]

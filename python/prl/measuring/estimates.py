@@ -46,7 +46,7 @@ _ERROR_OF_A_LOOK = 0.0025
 _FEWEST_FOR_CORRELATION = 8
 # The deviations of a pair's logarithmic ratio on a noisy machine, where the pairs are too few to tell their own.
 _DEVIATION_OF_TIMINGS = 0.15
-DEVIATION_OF_TURNS = 0.05  # launches that take short turns share most of the machine's noise
+DEVIATION_OF_TURNS = 0.08  # launches that take short turns share most of the machine's noise
 DEVIATION_OF_SEEDS = 0.5
 Key = TypeVar("Key", bound=Hashable)
 

@@ -23,6 +23,8 @@ PairedRatio = Callable[[Key, Key, int], Estimate | None]
 Settings = Mapping[str, Any]
 TOO_FEW_PAIRS = f"it has fewer than {FEWEST} timings"
 
+# With fewer pairs, a victory rests mostly on the scatter that victory.py assumes.
+_FEWEST_FOR_A_FIRM_WINNER = 5
 _PLACES = ("serial", "threads", "processes", "mpi")
 
 
@@ -38,6 +40,13 @@ class Standings(Generic[Key]):
 def ahead_sentence(label: str) -> str:
     """What every answer says about `Standings.ahead`."""
     return f"However, {label} was ahead in every pair, and more timings would decide."
+
+
+def provisional_sentences(pairs: int) -> list[str]:
+    """The sentence that every answer adds to a winner from so few pairs, or none if they are enough."""
+    if pairs >= _FEWEST_FOR_A_FIRM_WINNER:
+        return []
+    return [f"This ranking is provisional, because it rests on fewer than {_FEWEST_FOR_A_FIRM_WINNER} pairs of runs."]
 
 
 def _complexity(settings: Settings) -> tuple[int, ...]:
