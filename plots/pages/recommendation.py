@@ -15,7 +15,7 @@ from plots.render.formats import with_interval
 from plots.render.terminal import WIDTH
 from plots.render.text import literal
 from prl.measuring.estimates import FEWEST
-from prl.measuring.ranking import ahead_sentence
+from prl.measuring.ranking import ahead_sentence, provisional_sentences
 from prl.modes import with_usual_spelling
 
 # A checkout has no `prl` on the PATH, and an installed package has no build folder.
@@ -51,7 +51,7 @@ def recommendation(records: RecordSet, ranking: Ranking, labels: Mapping[str, st
         text += ". It has that run's batches but not bitwise its parameters, and is ranked by steps/s"
     if losses := largest_losses(records, row.speedup):
         text += f". Of the ideal speedup, it loses most to {losses}"
-    return _with_tied(f"{text}.", tied)
+    return " ".join([_with_tied(f"{text}.", tied), *provisional_sentences(speedup.n)])
 
 
 def options_of_run(records: RecordSet, cell: str, without: Sequence[str]) -> Options:

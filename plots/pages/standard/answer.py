@@ -16,7 +16,7 @@ from plots.pages.standard.tables import clear_interval, held_seeds
 from plots.render.formats import number, percent, with_interval
 from plots.render.text import literal
 from prl.measuring.decisions import Side, side_of
-from prl.measuring.ranking import ahead_sentence
+from prl.measuring.ranking import ahead_sentence, provisional_sentences
 
 
 def _outcome(group: Group, race: Fastest, beat: str) -> str:
@@ -31,6 +31,13 @@ def _outcome(group: Group, race: Fastest, beat: str) -> str:
         return f"{listed(names)} were tied, and no other configuration clearly {beat} these; {choice}"
     baseline = literal(group.known[race.speedup.baseline].title)
     return f"No configuration clearly {beat} {listed(names, 'or') or baseline}"
+
+
+def _with_caution(sentence: str, race: Fastest) -> str:
+    """Calls the sentence provisional if only a few pairs have put a rival before the baseline."""
+    if why_undecided(race) or race.simplest == race.speedup.baseline:
+        return sentence
+    return " ".join([sentence, *provisional_sentences(race.speedup.n)])
 
 
 def _unranked(group: Group, race: Fastest) -> str:
@@ -61,7 +68,7 @@ def speed_sentences(group: Group) -> Iterator[str]:
         sentence = f"{_outcome(group, race, 'ran faster than')}{link} {speed}{_unranked(group, race)}."
         if race.ahead and not why_undecided(race):
             sentence += " " + ahead_sentence(titles([group.known[race.ahead]]))
-        yield sentence
+        yield _with_caution(sentence, race)
     if not races and group.shows_speed and (cells := group.having("throughput")):
         speed = clear_interval(with_interval(cells[0].estimates["throughput"]))
         yield f"With {titles(cells[:1])}, training ran at {speed} steps/s."
@@ -76,7 +83,7 @@ def _stopwatch_sentences(group: Group) -> Iterator[str]:
             yield f"With {titles([cell])}, {held}{median}."
     if any(cell.estimates["held_share"].value for cell in group.having("held_share")):
         for race in group.winners("soonest"):
-            yield f"{_outcome(group, race, 'held the target sooner than')}."
+            yield _with_caution(f"{_outcome(group, race, 'held the target sooner than')}.", race)
 
 
 def learning_sentences(group: Group) -> Iterator[str]:
@@ -93,7 +100,8 @@ def learning_sentences(group: Group) -> Iterator[str]:
         cell = group.known[race.speedup.subject]
         beat = f"held a return of {cell.target:g} in fewer {race.speedup.quantity.partition('_')[0]} than"
         seeds = held_seeds(cell.estimates["held_share"])
-        yield f"{_outcome(group, race, beat)}; with {titles([cell])}, {seeds} seeds held the target."
+        sentence = f"{_outcome(group, race, beat)}; with {titles([cell])}, {seeds} seeds held the target."
+        yield _with_caution(sentence, race)
     if holding and not races:
         cell = holding[0]
         seeds = held_seeds(cell.estimates["held_share"])
