@@ -17,6 +17,7 @@ from experiments.planning.profile import Profile
 from prl.measuring.series import order_of_pass
 from prl.modes import TABULAR
 from prl.records import COMMAND
+from prl.suite_path import PROGRAM_AS_TYPED
 
 # Separates the options of runs that share a launch.
 THEN = "--then"
@@ -144,7 +145,7 @@ def plan_document(
         "cells": {c.name: c.as_dict() for c in cells},
         "runs": [
             {"cell": run.cell.name, "replicate": run.replicate, "record": run.record, "kind": run.record_kind}
-            | {"command": run.shown(Path("build/prl"), "python")}
+            | {"command": run.shown(Path(PROGRAM_AS_TYPED), "python")}
             for stage in stages
             for run in stage.runs
         ],

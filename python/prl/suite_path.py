@@ -17,6 +17,8 @@ _PACKAGE = Path(__file__).resolve().parent
 # The checkout, or its image in a wheel.
 SUITE = _PACKAGE / "_native" / "lib" if (_PACKAGE / "_native").is_dir() else _PACKAGE.parents[1]
 PACKAGES = ("benchmarks", "experiments", "plots")
+# A checkout has no `prl` on the PATH, and an installed package has no build folder.
+PROGRAM_AS_TYPED = "build/prl" if (SUITE / "Makefile").is_file() else "prl"
 
 
 def _without_suite(folders: Sequence[str]) -> list[str]:
