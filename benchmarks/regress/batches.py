@@ -1,4 +1,7 @@
-"""Both batches of a check: all benchmarks first, then the suspects again, and what follows from the two."""
+"""Both batches of a check: all benchmarks first, then the suspects again, and what follows from the two.
+
+A paired check then takes two more such batches with long repetitions, which show occasional stalls (paired_turns.py).
+"""
 
 from __future__ import annotations
 
@@ -9,8 +12,9 @@ from dataclasses import dataclass, field, replace
 from statistics import median
 
 from benchmarks.regress.decision import Comparison, compare, compare_apart, confirmed, is_cleared, suspects, undecided
+from benchmarks.regress.footprint import START_UP
 from benchmarks.regress.interleaving import Sides, Turns
-from benchmarks.regress.paired_turns import PairedTurns
+from benchmarks.regress.paired_turns import LONG_FACTOR, LongTurns, PairedTurns
 from benchmarks.regress.verdicts import FAILED, Finding
 from prl.machine_load import speed_note
 from prl.statistics import Estimate
@@ -19,6 +23,7 @@ from experiments.running.progress import clock
 _TELL_EVERY = 5
 LOOKS = 4  # at each batch, and one more before them where it may stop early
 _LEAST_LEAD = 5
+_LEAD_SAVED_BY_LONG_PAIRS = 2  # since each takes about a second
 _FEWEST_FOR_A_LOOK = 10
 # Undecided rows go on until a batch has taken this long for each round that was asked for: 290 s by default.
 _SECONDS_A_ROUND = 14.5
@@ -33,6 +38,7 @@ class MeasureSetting:
     stop_early: bool = False  # whether rows that are clear get fewer than `rounds`
     fewest_rounds: int = 0  # before which the signs of its rounds clear no row
     paired: bool = False  # whether the sides run at once or in short turns (paired_turns.py)
+    long: bool = False  # whether each side of a pair is one long repetition
 
     @property
     def looks(self) -> list[int]:
@@ -54,6 +60,7 @@ class Batches:
     regressions: list[str] = field(default_factory=list)
     cleared: list[str] = field(default_factory=list)  # by the signs of their rounds (decision.py)
     unpaired: list[Finding] = field(default_factory=list)
+    by_long_pairs: list[str] = field(default_factory=list)  # the rows whose samples are those of long repetitions
 
 
 def judge(
@@ -79,11 +86,13 @@ def _without_interval(pairs: Sequence[Sequence[float]]) -> Comparison:
 def _clear(batch: Batches, names: Sequence[str], setting: MeasureSetting) -> list[str]:
     """Returns the rows that go on. One that seems faster does, since only a look can show that."""
     lead = max(_LEAST_LEAD, setting.rounds // 4)
+    if setting.long:
+        lead -= _LEAD_SAVED_BY_LONG_PAIRS
     going_on = []
     for name in names:
         ratios = [head / base for base, head in batch.first[name]]
         seems_faster = median(ratios) < 1 / (1 + setting.threshold) and len(ratios) < setting.rounds
-        if is_cleared(ratios, setting.threshold, lead) and not seems_faster:
+        if is_cleared(ratios, setting.threshold, lead) and (setting.long or not seems_faster):
             batch.cleared.append(name)
             batch.comparisons[name] = _without_interval(batch.first[name])
         else:
@@ -109,6 +118,8 @@ def _run_batch(
 ) -> Batches:
     """Without a `title` it prints nothing."""
     taker = PairedTurns if setting.paired and sides.base else Turns
+    if setting.long:
+        taker = LongTurns
     turns = taker(sides, setting.min_time_seconds)
     batch = Batches({}, {}, unpaired=turns.unpaired)
     names = sides.names
@@ -135,16 +146,49 @@ def _run_batch(
     return batch
 
 
+def _both_batches(sides: Sides, setting: MeasureSetting, recorded: Mapping[str, Sequence[float]], quiet: bool) -> Batches:
+    batch = "batch of long repetitions" if setting.long else "batch"
+    found = _run_batch("" if quiet else f"first {batch}", sides, setting, recorded, setting.judged_together or len(sides.names))
+    if names := suspects(found.comparisons, setting.threshold):
+        second = _run_batch("" if quiet else f"second {batch}", sides.only(names), setting, recorded, len(names))
+        found.second = second.first
+        found.again = second.comparisons
+        found.unpaired += second.unpaired
+    return found
+
+
+def _look_for_stalls(found: Batches, sides: Sides, setting: MeasureSetting, quiet: bool) -> None:
+    """Times rows again with long repetitions. A row that seems slower in those gets their samples and their verdict."""
+    settled = {*confirmed(found.comparisons, found.again, setting.threshold), *(row.name for row in found.unpaired), *START_UP}
+    long_seconds = LONG_FACTOR * setting.min_time_seconds
+    names = [name for name, row in found.comparisons.items() if name not in settled and row.head_seconds < long_seconds]
+    if not names:
+        return
+    # Rows always pass early here, because intervals for all of them would take most of an hour.
+    long = _both_batches(sides.only(names), replace(setting, long=True, stop_early=True, fewest_rounds=0), {}, quiet)
+    found.unpaired += long.unpaired
+    for name, comparison in long.comparisons.items():
+        latest = long.again.get(name, comparison)
+        if name in long.cleared or latest.ratio.value <= 1 + setting.threshold:
+            continue
+        found.by_long_pairs.append(name)
+        found.cleared = [other for other in found.cleared if other != name]
+        found.first[name] = long.first[name]
+        found.comparisons[name] = comparison
+        found.second.pop(name, None)
+        found.again.pop(name, None)
+        if name in long.again:
+            found.second[name] = long.second[name]
+            found.again[name] = latest
+
+
 def run_batches(
     sides: Sides, setting: MeasureSetting, recorded: Mapping[str, Sequence[float]], quiet: bool = False
 ) -> Batches:
     """A row that fails or cannot run is in `unpaired`, and nowhere else."""
-    found = _run_batch("" if quiet else "first batch", sides, setting, recorded, setting.judged_together or len(sides.names))
-    if names := suspects(found.comparisons, setting.threshold):
-        second = _run_batch("" if quiet else "second batch", sides.only(names), setting, recorded, len(names))
-        found.second = second.first
-        found.again = second.comparisons
-        found.unpaired += second.unpaired
+    found = _both_batches(sides, setting, recorded, quiet)
+    if setting.paired and sides.base:
+        _look_for_stalls(found, sides, setting, quiet)
     # A row that has been timed is neither new nor beyond this machine.
     found.unpaired = [replace(row, verdict=FAILED) if row.name in found.first else row for row in found.unpaired]
     for finding in found.unpaired:

@@ -246,6 +246,8 @@ def _time_rows(request: Request, sides: Sides, base: Revision | SavedBase, check
     load = watch.load()
     notes.append(load.text())
     check.first, check.second, check.load = batches.first, batches.second, load.document()
+    if names := ", ".join(batches.by_long_pairs):
+        notes.append(f"the figures of {names} are from long repetitions; short ones showed no clear slowdown, so look for a stall")
     if speed := shared_drift(batches):
         notes.append(speed)
     if request.history and batches.first:

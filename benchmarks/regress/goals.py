@@ -42,6 +42,10 @@ PARTS = {
     "gae": "GAE",
     "sleep": "V-trace, by sleeping",
     "bridge": "Python bridge",
+    "stall_sleep": "V-trace, by a sleep every 100 ms",
+    "stall_spin": "V-trace, by a busy wait every 100 ms",
+    "stall_threads_sleep": "threaded collector, by a sleep every 100 ms",
+    "stall_threads_spin": "threaded collector, by a busy wait every 100 ms",
 }
 _HARMLESS = tuple(f"harmless_{number}" for number in range(1, 6))
 TRIALS = ("instructions", "learning", "docs", *PARTS, *_HARMLESS)

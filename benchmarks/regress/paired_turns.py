@@ -3,6 +3,9 @@
 A row of one thread is compared by its CPU time in a duet. CPU time does not show a sleep or a lock, so each side also
 runs alone, which gives its wall time per CPU second (waiting.py). Where neither side waits, that is measured only now
 and then. Other rows take short turns, and a program that cannot pause is launched after the other (interleaving.py).
+
+Short repetitions miss an occasional stall, and a round's repetition even starts a new training, which may never get as
+far as its first stall. LongTurns therefore takes one long repetition of each side, whose mean includes the stalls.
 """
 
 from __future__ import annotations
@@ -32,6 +35,9 @@ _ROUNDS_BETWEEN_SOLOS = 10
 _MOST_WAITING_OF_A_DUET = 5.0
 # Programs that take this long to start drift apart meanwhile, so their timed parts must be longer to overlap.
 _SLOW_START_SECONDS = 0.25
+# A long repetition lasts this many times --min-time. By default, that holds three stalls that come every 100 ms.
+LONG_FACTOR = 6
+_LONG_TIMEOUT_SECONDS = 120.0
 
 
 def _seconds(results: Repetitions, clock: str) -> list[float]:
@@ -56,7 +62,7 @@ class PairedTurns(Turns):
         self._repetitions: dict[str, int] = {}
 
     def take(self, names: Sequence[str]) -> dict[str, list[float]]:
-        if self._rounds == 0:
+        if self._rounds == 0 and not self._repetitions:
             # A round of plain launches finds the rows that cannot run, and how long the others take.
             for name, seconds in super().take(names).items():
                 fitting = round(2 * self._min_time_seconds / max(seconds))
@@ -101,6 +107,9 @@ class PairedTurns(Turns):
         starts_slowly = time.monotonic() - started > _SLOW_START_SECONDS + 2 * self._min_time_seconds
         if starts_slowly and self._repetitions[name] == _PAIRED_REPETITIONS:
             self._repetitions[name] *= 2
+        return self._waiting_of(watch, results)
+
+    def _waiting_of(self, watch: WaitingWatch, results: Repetitions) -> float:
         return watch.wall_per_cpu(results)
 
     def _measure_waiting(self, name: str, rows: Mapping[str, Benchmark]) -> None:
@@ -129,3 +138,20 @@ class PairedTurns(Turns):
         head = _seconds(results["head"], "real_time")
         ratio = median(after / before for before, after in zip(base, head, strict=True))
         return _pair_from_ratio(head, ratio)
+
+
+class LongTurns(PairedTurns):
+    """Takes pairs of one long repetition each, for rows that are known to run on both sides."""
+
+    def __init__(self, sides: Sides, min_time_seconds: float) -> None:
+        super().__init__(sides, LONG_FACTOR * min_time_seconds)
+        self._repetitions = dict.fromkeys(sides.names, 1)
+        self._run_once = set(sides.names)
+        self._timeouts = dict.fromkeys(sides.names, _LONG_TIMEOUT_SECONDS * max(1.0, self._min_time_seconds))
+
+    def _options(self, name: str) -> list[str]:
+        return [f"--benchmark_min_time={self._min_time_seconds}", "--benchmark_repetitions=1"]
+
+    def _waiting_of(self, watch: WaitingWatch, results: Repetitions) -> float:
+        # The allowance for a forking row's context switches is not exact, and a few stalls could hide in it.
+        return watch.wall_per_cpu(results, excuses_forks=False)

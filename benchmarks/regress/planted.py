@@ -10,7 +10,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from benchmarks.programs import BenchmarkError
@@ -47,6 +47,26 @@ _SLEEP = """\
     }
   } const planted;
 """
+
+# After every 100 ms the kernel stops for PERCENT ms, as after a missed wake-up or a periodic flush. It looks at the
+# clock only in every 16th call, which costs a short kernel nothing. A pause between two turns is not counted.
+_STALL = """\
+  if (static thread_local unsigned calls = 0; PERCENT > 0 && ++calls % 16 == 0) {
+    using Clock = std::chrono::steady_clock;
+    static thread_local Clock::time_point looked = Clock::now();
+    static thread_local Clock::duration worked{};
+    constexpr std::chrono::milliseconds kPeriod(100);
+    if (Clock::now() - looked < kPeriod) worked += Clock::now() - looked;
+    if (worked >= kPeriod) {
+      worked -= kPeriod;
+      const auto until = Clock::now() + kPeriod * PERCENT / 100;
+      WAIT
+    }
+    looked = Clock::now();
+  }
+"""
+_SLEEPING_STALL = _STALL.replace("WAIT", "std::this_thread::sleep_until(until);")
+_SPINNING_STALL = _STALL.replace("WAIT", "while (Clock::now() < until) {}")
 
 PLANTS = {
     "gae": Plant(
@@ -142,6 +162,12 @@ PLANTS = {
         code=_SLEEP,
     ),
 }
+PLANTS |= {
+    "stall_sleep": replace(PLANTS["sleep"], code=_SLEEPING_STALL),
+    "stall_spin": replace(PLANTS["sleep"], code=_SPINNING_STALL),
+    "stall_threads_sleep": replace(PLANTS["threads"], code=_SLEEPING_STALL),
+    "stall_threads_spin": replace(PLANTS["threads"], code=_SPINNING_STALL),
+}
 LEARNING_FAULT = Plant(
     "algorithms/ppo/ppo.cpp",
     "void PpoLearner::apply_gradient(ParameterRange range, std::span<const float> gradient, double gradient_square_sum) {\n",
@@ -186,7 +212,7 @@ _WAIT = """\
 """
 
 
-_SWITCH = '  static const int planted_percent = std::getenv("NAME") ? std::atoi(std::getenv("NAME")) : 0;\n'
+_SWITCH = '  static const int PERCENT = std::getenv("NAME") ? std::atoi(std::getenv("NAME")) : 0;\n'
 _HEADERS = "#include <chrono>\n#include <cstdlib>\n#include <thread>\n"
 
 
@@ -196,7 +222,7 @@ def _with_plant(source: str, plant: Plant, percent: str, before: str = "") -> st
             f"{plant.file} has no line '{plant.opening.strip()}' to plant a slowdown after: mend planted.py"
         )
     code = plant.code or (_GUARD.replace("CALL", plant.share) if plant.share else _WAIT)
-    return _HEADERS + source.replace(plant.opening, plant.opening + before + code.replace("PERCENT", percent))
+    return _HEADERS + source.replace(plant.opening, plant.opening + (before + code).replace("PERCENT", percent))
 
 
 def planted_text(source: str, plant: Plant, percent: int) -> str:
@@ -221,7 +247,7 @@ def plant_all(sources: Path) -> None:
     for name, plant in {**PLANTS, "learning": LEARNING_FAULT}.items():
         path = sources / plant.file
         switch = _SWITCH.replace("NAME", _variable(name))
-        path.write_text(_with_plant(path.read_text(encoding="utf-8"), plant, "planted_percent", switch), encoding="utf-8")
+        path.write_text(_with_plant(path.read_text(encoding="utf-8"), plant, f"{name}_percent", switch), encoding="utf-8")
 
 
 @contextmanager

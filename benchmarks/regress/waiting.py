@@ -60,7 +60,7 @@ class WaitingWatch:
             lifetime = seconds - (own_queued - own_queued_before)
             self._asleep_seconds = max(0.0, lifetime - self._running_seconds - queued)
 
-    def wall_per_cpu(self, results: Repetitions) -> float:
+    def wall_per_cpu(self, results: Repetitions, excuses_forks: bool = True) -> float:
         """The wall time per CPU second without other programs: 1 if the launch never blocks, or else an upper bound."""
         # Other programs only ever add to the wall time, so the least disturbed repetition counts.
         least = max(1.0, min(float(result["real_time"]) / max(result["cpu_time"], 1e-9) for result in results))
@@ -71,7 +71,7 @@ class WaitingWatch:
         # Every process gives up its core once, when it ends.
         switches = switches_after - self._switches_before - 1
         forked_seconds = cpu_seconds_after - self._cpu_seconds_before - self._running_seconds
-        if forked_seconds > cpu_seconds / 2:
+        if excuses_forks and forked_seconds > cpu_seconds / 2:
             switches -= _switches_of_forking(results)
         if switches < len(results):
             # At least one repetition never blocked.

@@ -90,19 +90,24 @@ def check(monkeypatch):
     generator = np.random.default_rng(1)
     monkeypatch.setattr(decision, "_MOST_RESAMPLES", 2000)
 
-    def checked(name, options="", work=1.0, sleep=0.0, scatter=0.005, pauses=True):
-        def launch(row, speed):
+    def checked(name, options="", work=1.0, sleep=0.0, scatter=0.005, pauses=True, stall=""):
+        def launch(row, speed, flags):
             is_head = row.program.name == "head"
             cpu = speed * generator.lognormal(0, scatter) * (work if is_head else 1)
             wall = cpu * (1 + sleep if is_head else 1)
+            if is_head and stall:
+                # Each repetition starts anew, and stalls for 20 ms after every 100 ms.
+                seconds = 1.4 * float(flags[0].removeprefix("--benchmark_min_time="))
+                wall *= 1 + 0.02 * (seconds // 0.1) / seconds
+                cpu = wall if stall == "spin" else cpu
             return [{"name": row.name, "cpu_time": cpu, "real_time": wall, "time_unit": "ms"}]
 
-        def alone(rows, *_):
-            return {"benchmarks": launch(rows[0], generator.lognormal(0, 0.2))}
+        def alone(rows, flags, *_):
+            return {"benchmarks": launch(rows[0], generator.lognormal(0, 0.2), flags)}
 
-        def together(rows, *_):
+        def together(rows, flags, *_):
             speed = generator.lognormal(0, 0.2)
-            return {side: launch(row, speed) for side, row in rows.items()}
+            return {side: launch(row, speed, flags) for side, row in rows.items()}
 
         monkeypatch.setattr(interleaving, "run_launch", alone)
         monkeypatch.setattr(paired_turns, "run_launch", alone)
@@ -123,6 +128,23 @@ def check(monkeypatch):
 )
 def test_five_per_cent_are_seen_through_shared_noise(check, name, change, verdict):
     assert [row.verdict for row in check(name, "--threshold 2", **change).rows] == [verdict]
+
+
+@pytest.mark.parametrize("name", [SERIAL, PARALLEL])
+@pytest.mark.parametrize("stall", ["sleep", "spin", ""])
+def test_a_stall_that_no_short_repetition_meets_is_found(check, name, stall):
+    outcome = check(name, stall=stall, scatter=0.03)
+    assert outcome.slower == outcome.batches.by_long_pairs == ([name.removesuffix("/manual_time")] if stall else [])
+
+
+def test_the_switches_of_forking_hide_no_stall_in_a_long_repetition(monkeypatch):
+    usages = iter([(0, 0.0), (20, 0.4)])
+    monkeypatch.setattr(waiting, "_usage_of_children", lambda: next(usages))
+    monkeypatch.setattr(waiting, "_scheduled_seconds", lambda _: (0.01, 0.0))
+    watch = waiting.WaitingWatch(HANG_SECONDS)
+    watch.await_end(SimpleNamespace(session=42, seconds=0.5, wait=lambda _: None))
+    repetition = {"cpu_time": 1.0, "real_time": 1.2, "time_unit": "ms", "iterations": 300}
+    assert paired_turns.LongTurns(Sides([], []), 0.05)._waiting_of(watch, [repetition]) == pytest.approx(1.2)
 
 
 def test_a_base_without_turns_is_still_compared(check):
