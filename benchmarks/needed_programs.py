@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 import subprocess
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 from benchmarks.filters import matching
@@ -69,15 +71,20 @@ def _make(make: str, targets: set[str]) -> None:
 
 def build_rows(pattern: str, folder: Path, make: str) -> list[Benchmark]:
     """Builds the filter's programs in `folder`, and returns all their rows. Raises BenchmarkError and OSError."""
+    return rows_built_by(partial(_make, make), pattern, folder)
+
+
+def rows_built_by(build: Callable[[set[str]], None], pattern: str, folder: Path) -> list[Benchmark]:
+    """The same with any function that builds a set of targets."""
     try:
         matching([], pattern)
     except re.error as error:
         raise BenchmarkError(f"--filter '{pattern}' is no regular expression: {error}") from error
     programs = programs_for(pattern)
-    _make(make, programs or {_ALL_PROGRAMS})
+    build(programs or {_ALL_PROGRAMS})
     if not programs:
         return find_benchmarks(folder)
     rows = rows_of_programs([folder / name for name in sorted(programs) if (folder / name).exists()])
     if any(_ROW_WITH_LIBTORCH.search(row.name) for row in matching(rows, pattern)):
-        _make(make, programs | {_LIBTORCH})
+        build(programs | {_LIBTORCH})
     return rows

@@ -14,6 +14,7 @@ import json
 import re
 import sys
 import textwrap
+from functools import partial
 from itertools import groupby
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -21,6 +22,7 @@ from typing import TYPE_CHECKING, Any
 from benchmarks.ending import end_with
 from benchmarks.filters import matching, nearest_names
 from benchmarks.limits.shares import Shares
+from benchmarks.narrowing import MOST_ROWS, launch_until_narrow, width_note
 from benchmarks.needed_programs import build_rows
 from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks, launches, run_launch
 from prl.machine_load import Load, LoadWatch
@@ -41,18 +43,30 @@ _FILE_OF_PICTURE = {"five-modes": "speedups.svg", "variants": "variants.svg"}
 _NO_ROUNDS = "{} has no rounds with two workers: measure them with --filter=five-modes"
 
 
-def parse_arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="benchmarks.run_all", description=__doc__.splitlines()[0])
+class _ExactRepetitions(argparse.Action):
+    def __call__(self, parser: Any, namespace: argparse.Namespace, values: Any, option_string: Any = None) -> None:
+        namespace.repetitions = values
+        namespace.exact_repetitions = True
+
+
+def measuring_parser(name: str, output: Path) -> argparse.ArgumentParser:
+    """The options that `prl bench` has too."""
+    parser = argparse.ArgumentParser(prog=name, description="Runs benchmarks, and prints a table for each program.")
     parser.add_argument("--filter", default=".", metavar="REGEX",
                         help="run the names that this matches, and their serial rows; --filter=-REGEX excludes")  # fmt: skip
-    parser.add_argument("--build", type=Path, default=ROOT / "build", metavar="DIR", help="default: build")
-    parser.add_argument("--output", type=Path, default=ROOT / "results" / "bench", metavar="DIR",
-                        help="default: results/bench")  # fmt: skip
-    parser.add_argument("--repetitions", type=int, default=REPETITIONS, metavar="N",
-                        help=f"repetitions of each benchmark (default: {REPETITIONS})")  # fmt: skip
+    parser.add_argument("--output", type=Path, default=output, metavar="DIR", help="default: results/bench")
+    parser.add_argument("--repetitions", type=int, default=REPETITIONS, action=_ExactRepetitions, metavar="N",
+                        help=f"repetitions of each benchmark (default: {REPETITIONS}, and more for up to {MOST_ROWS} rows)")  # fmt: skip
+    parser.set_defaults(exact_repetitions=False)
     parser.add_argument("--min-time", type=float, default=0.1, metavar="SECONDS",
                         help="least time of a repetition (default: 0.1)")  # fmt: skip
     parser.add_argument("--list", action="store_true", help="only print the names, and their programs on standard error")
+    return parser
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = measuring_parser("benchmarks.run_all", ROOT / "results" / "bench")
+    parser.add_argument("--build", type=Path, default=ROOT / "build", metavar="DIR", help="default: build")
     parser.add_argument("--draw", type=Path, metavar="PATH",
                         help="measure nothing, and draw the speedups of the training_round.json in this folder or .tar.xz")  # fmt: skip
     parser.add_argument("--compare", type=Path, nargs=2, metavar="PATH",
@@ -116,7 +130,7 @@ def report(programs: dict[str, list[dict[str, Any]]], shares: Shares, load: Load
     write_whole(figure, benchmark_figure(programs))
     print()
     _tell(load.text())
-    if shares.why_not:
+    if shares.why_not and (ROOT / "Makefile").is_file():  # An installed package cannot measure the limits.
         _tell(f"no share of the limit: {shares.why_not}")
     if shares.doubt:
         _tell(f"shares of the limit may be too large: {shares.doubt}")
@@ -183,6 +197,11 @@ def main() -> int:
         return 0
     folder = arguments.build / "benchmarks"
     everything = build_rows(arguments.filter, folder, arguments.make) if arguments.make else find_benchmarks(folder)
+    return run_selection(everything, arguments)
+
+
+def run_selection(everything: list[Benchmark], arguments: argparse.Namespace) -> int:
+    """Lists or measures the rows of the filter, and returns the exit status. Raises BenchmarkError."""
     chosen = select(everything, arguments.filter)
     if arguments.list:
         for program, rows in groupby(chosen, key=lambda b: b.program):
@@ -201,12 +220,14 @@ def main() -> int:
     shares, watch = Shares(arguments.build), LoadWatch()
     programs: dict[str, list[dict[str, Any]]] = {}
     failures: list[str] = []
+    narrows = len(chosen) <= MOST_ROWS and not arguments.exact_repetitions
     groups = [(program, list(group)) for program, group in groupby(chosen, key=lambda b: b.program)]
     for index, (program, group) in enumerate(groups, 1):
         print(f"bench: [{index}/{len(groups)}] {program.name}: {len(group)} benchmarks", flush=True)
         file = arguments.output / f"{program.name}.json"
         file.unlink(missing_ok=True)  # an earlier build's would stay where every launch fails
-        document, failed = run_program(group, arguments.repetitions, arguments.min_time)
+        launch = partial(run_program, group, arguments.repetitions, arguments.min_time)
+        document, failed = launch_until_narrow(launch, partial(write_json, file)) if narrows else launch()
         failures += failed
         if document["benchmarks"]:
             shares.add_to(document["benchmarks"])
@@ -214,6 +235,9 @@ def main() -> int:
             programs[program.name] = summarise(document["benchmarks"])
     if programs:
         report(programs, shares, watch.load(), arguments.output)
+    for summary in programs.values():
+        if narrows and (note := width_note(summary)):
+            _tell(note)
     if "training_round" in programs:
         _write_pictures(stored_pictures(arguments.output), arguments.output)
     for failure in failures:

@@ -1,9 +1,23 @@
-# What is installed beside the program: in a wheel what `prl reproduce` needs, elsewhere the libraries for find_package(prl).
+# What is installed beside the program: in a wheel what `prl reproduce` and `prl bench` need, elsewhere the libraries
+# for find_package(prl).
 if(SKBUILD)
   set(helpers pendulum_optimum gossip_mixing delay_relay exchange_seconds core_distance)
-  prl_keep_runpath(${helpers} codecs)
+  prl_keep_runpath(${helpers} codecs training_round)
   install(TARGETS ${helpers})
-  install(TARGETS codecs DESTINATION bin/benchmarks)
+  install(TARGETS codecs training_round DESTINATION bin/benchmarks)
+  # The rounds are linked for each level of the CPU, as prl is (ProcessorLevels.cmake).
+  foreach(level IN LISTS prl_levels)
+    get_property(objects GLOBAL PROPERTY prl_objects_${level})
+    list(TRANSFORM objects REPLACE ".+" "$<TARGET_OBJECTS:\\0>")
+    add_executable(training_round_${level} ${objects} $<TARGET_OBJECTS:training_round>)
+    target_link_libraries(training_round_${level} PRIVATE prl_mpi_benchmark)
+    set_target_properties(training_round_${level} PROPERTIES
+      LINKER_LANGUAGE CXX OUTPUT_NAME training_round RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/${level})
+    prl_keep_runpath(training_round_${level})
+    add_dependencies(reproduce_programs training_round_${level})
+    install(TARGETS training_round_${level} DESTINATION lib/${level})
+  endforeach()
+  install(DIRECTORY benchmarks DESTINATION lib FILES_MATCHING PATTERN *.py PATTERN __pycache__ EXCLUDE)
   # lib/ has the checkout's layout. The records' freshness depends on these sources, and some studies compile them.
   install(DIRECTORY experiments plots DESTINATION lib USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE)
   # The study `workers` times this network.

@@ -44,6 +44,7 @@ jobs:
           python3 -m venv rl && rl/bin/pip install ./*.whl
           rl/bin/prl advise --env CartPole-v1
           rl/bin/prl train --env gym:CartPole-v1 --preset fast --collect mpi --workers 2
+          rl/bin/prl bench '^ppo/round/mpi/workers:2$'
 
   attach:
     needs: try

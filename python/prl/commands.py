@@ -21,11 +21,13 @@ _MODULES = {
 
 
 def _run_suite(command: str, words: list[str]) -> NoReturn:
-    """Replaces this process by `prl reproduce` or the report, which write their results below the working folder."""
+    """Replaces this process by a command of the suite, which writes its results below the working folder."""
     if not (SUITE / "experiments" / "studies").is_dir():
-        raise Error(f"prl {command} needs the studies, which come with a checkout or with pip install")
+        raise Error(f"prl {command} needs the suite's scripts, which come with a checkout or with pip install")
     if command == "reproduce":
         module = ["experiments.reproduce", f"--prl={program()}", "--results=results"]
+    elif command == "bench":
+        module = ["benchmarks.command"]
     else:
         module = ["plots.report", "--installed"]
     # The safe path keeps a user's own folders `experiments` and `plots` from standing in for the suite's.

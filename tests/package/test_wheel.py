@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 from patience import HANG_SECONDS
-from program import NOT_INHERITED, PRL, ROOT
+from program import NOT_INHERITED, PRL, ROOT, read_json
 
 VARIABLES = {
     name: value for name, value in os.environ.items() if not name.startswith((*NOT_INHERITED, "PYTHON", "PRL_"))
@@ -143,6 +143,15 @@ def test_it_reproduces_and_reports_what_it_could_not_run(call, tmp_path):
     call("prl", "report", "--output", "out")
     assert (tmp_path / "out/studies/future_work.md").read_bytes() == first
     assert list((tmp_path / "out/records").glob("future_work.sac-mpi*"))
+    assert {run["command"].split()[0] for run in read_json(tmp_path / "out/records/plan.json")["runs"]} == {"prl"}
+    assert [page.name for page in (tmp_path / "out").rglob("*.md") if "build/prl" in page.read_text()] == []
+
+
+def test_it_times_whole_rounds_and_says_where_the_other_benchmarks_are(call, tmp_path):
+    call("prl", "bench", "^a2c/round/mpi/workers:2$", "--repetitions", "1", "--min-time", "0.001")
+    serial, mpi = read_json(tmp_path / "results/bench/training_round.json")["benchmarks"]
+    assert mpi["serial_rate"] == serial["steps/s"] > 0
+    assert "make bench" in call("prl", "bench", "^returns/", status=2).stderr
 
 
 def test_it_plans_the_quick_profile_and_has_its_digests_and_its_reference(call, installed):

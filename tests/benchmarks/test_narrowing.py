@@ -1,0 +1,52 @@
+"""How long a small selection of benchmarks goes on, with scripted launches of two seconds."""
+
+from itertools import chain, cycle, repeat
+from types import SimpleNamespace
+
+import pytest
+
+from benchmarks import narrowing
+from benchmarks.speedup import summarise
+
+SERIAL = "ppo/round/serial/workers:1/manual_time"
+THREADS = "ppo/round/threads/workers:2/manual_time"
+
+
+@pytest.fixture
+def measure(monkeypatch):
+    """Gives the summary and the seconds of a measurement in which each launch has the next of `speedups`."""
+    clock = SimpleNamespace(now=0.0, monotonic=lambda: clock.now)
+    monkeypatch.setattr(narrowing, "time", clock)
+
+    def measured(speedups, names=(SERIAL, THREADS), failures=()):
+        def launch():
+            clock.now += 2
+            rates = {SERIAL: 1.0, THREADS: next(speedups)}
+            results = [{"name": name, "real_time": 1 / rates[name], "steps/s": rates[name]} for name in names * 5]
+            return {"benchmarks": results}, list(failures)
+
+        document, _ = narrowing.launch_until_narrow(launch, lambda _: None)
+        return summarise(document["benchmarks"]), clock.now
+
+    return measured
+
+
+def test_a_first_launch_within_a_slow_spell_does_not_decide(measure):
+    summary, _ = measure(chain([0.98], repeat(1.34)))
+    assert summary[1]["speedup"] == pytest.approx(1.34, rel=0.02)
+
+
+def test_a_steady_machine_ends_early_and_without_a_note(measure):
+    summary, seconds = measure(cycle([1.33, 1.34]))
+    assert seconds < 15 and narrowing.width_note(summary) == ""
+
+
+def test_an_interval_that_stays_wide_ends_in_time_and_is_named(measure):
+    summary, seconds = measure(cycle([1.0, 1.4]))
+    assert 20 < seconds < 30 and "threads/workers:2" in narrowing.width_note(summary)
+
+
+@pytest.mark.parametrize("case", [{"names": (SERIAL,)}, {"failures": ["it crashed"]}])
+def test_a_failure_or_a_row_without_a_speedup_is_launched_once(measure, case):
+    _, seconds = measure(repeat(1.3), **case)
+    assert seconds == 2
