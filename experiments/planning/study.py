@@ -7,6 +7,7 @@ the runner, a program beside it, or a Python module of this repository.
 
 from __future__ import annotations
 
+import fnmatch
 import math
 import re
 import tomllib
@@ -255,12 +256,28 @@ def _corrects_lag(options: dict[str, Any]) -> bool:
     return "--config" not in named and takes_lag_correction(settings, named)
 
 
-def _with_listed_modes(group: dict[str, Any]) -> dict[str, Any]:
+def _names_learner_threads(data: dict[str, Any], name: str) -> bool:
+    """Whether a study refers to a group's learner threads, which only version 0.3.0 had in the list 'curve'."""
+    group = data["groups"][name]
+    if group.get("modes") != "curve":
+        return False
+    prefix = prefix_of("", name, group).removeprefix(".")
+    of_group = [group.get("baseline"), group.get("questions")]
+    of_group += [cell.get("baseline") for cell in group["cells"].values()]
+    cell = r"(learner-threads-(?:\d+|\{workers\})|learner[a-z-]*\*)'"
+    named = re.findall(f"'{cell}", repr(of_group))
+    elsewhere = [data.get(key) for key in ("comparison", "table", "experiment")]
+    elsewhere += [other.get("baseline") for other in data["groups"].values()]
+    named += re.findall(f"['.]{re.escape(prefix)}{cell}", repr([of_group, elsewhere]))
+    return any(not fnmatch.filter(group["cells"], pattern) for pattern in named)
+
+
+def _with_listed_modes(group: dict[str, Any], learner_threads: bool = False) -> dict[str, Any]:
     """The group with a cell for each mode in the list that its key `modes` names. Its own cells take precedence."""
     cells = dict(group["cells"])
     corrects = _corrects_lag(group["options"])
     for row in MODES:
-        if group.get("modes") in ("all", *row.lists):
+        if group.get("modes") in ("all", *row.lists) or (learner_threads and row.name == "learner-threads"):
             workers = "{one_worker_less}" if row.spares_a_core else "{workers}"
             cell = row.options | {"workers": workers}
             if corrects and row.form.overlaps:
@@ -274,10 +291,11 @@ def _groups(data: dict[str, Any], outside: bool) -> dict[str, Any]:
     inherited: dict[str, Any] = dict(_OUTSIDE_DEFAULTS) if outside else {}
     if "target_return" in data:
         inherited["target_return"] = data["target_return"]
-    return {
-        name: inherited | _with_listed_modes(group | {"options": data.get("options", {}) | group.get("options", {})})
-        for name, group in data.get("groups", {}).items()
-    }
+    groups = {}
+    for name, group in data.get("groups", {}).items():
+        options = data.get("options", {}) | group.get("options", {})
+        groups[name] = inherited | _with_listed_modes(group | {"options": options}, _names_learner_threads(data, name))
+    return groups
 
 
 def _cells_from_mode_lists(study: str, data: dict[str, Any], groups: dict[str, Any]) -> frozenset[str]:

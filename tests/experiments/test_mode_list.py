@@ -103,3 +103,14 @@ def test_two_cells_of_the_user_cannot_have_one_name():
         "threads-{workers}" = { collect = "threads", workers = "{workers}" }"""
     with pytest.raises(ValueError, match="threads-2"):
         cells_of_group("curve", own_cells)
+
+
+@pytest.mark.parametrize("subject", ["g-learner-threads-2", "g-learner-threads-{workers}", "g-learner-*"])
+def test_a_study_that_names_the_curves_former_cell_gets_it(subject):
+    comparison = f"""[[comparison]]
+        id = "c"
+        quantity = "steps_per_second"
+        baseline = "g-serial"
+        subjects = "{subject}"
+    """
+    assert cells_of_group("curve", comparison)["learner-threads-2"].option("learner-threads") == "2"
