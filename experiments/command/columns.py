@@ -15,6 +15,7 @@ from prl.records import UNKNOWN_UNIT
 
 _PFRL_COLUMNS = ["steps", "episodes", "elapsed", "mean", "median"]
 _CLOCK = re.compile(r"(?i)(\w+/)?(seconds|(wall_|total_|elapsed_)?time|(time_)?elapsed|CumTime \(s\)|time_total_s)")
+_TOTAL = re.compile(r"(?i)(total|global|env).*step|step.*total|timesteps")
 _SHORTEST_IN_WHOLE_SECONDS = 50
 _LEAST_CLOCK_SHARE = 0.5
 _LEAST_RUN_SHARE = 0.02  # A column of minutes spans at most a sixtieth of the run's seconds.
@@ -95,9 +96,17 @@ def _choose_counter(readings: list[Reports]) -> Reports:
     rising = [reading for reading in readings if _rises([point.steps for point in reading.series["steps"]])]
     if not rising:
         return readings[0]
-    if any(reading.counts != rising[0].counts for reading in rising):
-        names = " and ".join(reading.steps_tag for reading in rising)
-        rising[0].question = f"the columns {names} may each be its steps: give --steps-tag one of them"
+    if all(reading.counts == rising[0].counts for reading in rising):
+        return rising[0]
+    totals = [reading for reading in rising if _TOTAL.search(reading.steps_tag)]
+    largest = max(rising, key=lambda reading: max(reading.counts))
+    if len(totals) == 1 and totals[0] in (rising[0], largest):
+        (total,) = totals
+        names = " and ".join(reading.steps_tag for reading in rising if reading is not total)
+        total.warnings.append(f"prl read the column {total.steps_tag} and passed over {names}: --steps-tag chooses one")
+        return total
+    names = " and ".join(reading.steps_tag for reading in rising)
+    rising[0].question = f"the columns {names} may each be its steps: give --steps-tag one of them"
     return rising[0]
 
 

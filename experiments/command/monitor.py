@@ -11,6 +11,21 @@ from experiments.command.table_text import Table
 
 _START_TIME = re.compile(r'"t_start"+: *(\d+\.?\d*)')
 _TOGETHER_SECONDS = 0.02  # The episodes that end in one step of a vector environment are written within this time.
+SHARED_FILE_ADVICE = "wrap the vector environment in VecMonitor, or give each environment a file of its own"
+
+
+def check_one_writer(table: Table, lines: list[str], episodes: Reports) -> None:
+    """Notes the broken rows that several Monitors leave when each writes at its own position in one file."""
+    broken = len(table.unread) + sum(bool(re.fullmatch(r"[-\d.]+", line)) for line in lines)
+    for _, cells in table.rows:
+        if any(re.search(r"\..*\.|\d-|^$", cells[name]) for name in "rlt") or number_in(cells["l"]) % 1:
+            broken += 1
+    cause = f"rows are broken, as when several environments write to the same file: {SHARED_FILE_ADVICE}"
+    if broken:
+        episodes.warnings.append(f"its monitor's {cause}")
+    # A run that was killed within a row breaks one too.
+    if broken > 1 or (broken and not table.rows):
+        episodes.question = cause
 
 
 def episodes_of(table: Table, first_line: str, lengths: list[Length], started_at: float) -> Reports:

@@ -9,7 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from experiments.command.columns import Length, reports_of
-from experiments.command.monitor import episodes_of, summed
+from experiments.command.monitor import check_one_writer, episodes_of, summed
 from experiments.command.reports import Reports, changed_files, is_evaluation_file, joined, matches_whole, selected
 from experiments.command.table_text import MOST_BYTES, read_table, text_of
 
@@ -87,6 +87,7 @@ class ProgressFiles:
             is_evaluation = is_evaluation_file(path, self._root)
             if table.is_monitor:
                 piece = episodes_of(table, lines[0], lengths, self._started_at)
+                check_one_writer(table, lines, piece)
                 is_named = matches_whole(path, self._root, self._log_file)
                 pattern = self._log_file if is_named else re.sub(r"\d+", "[0-9]*", file)
                 monitors[pattern.replace(f"{self._root}/", self._prefix), is_evaluation].append(piece)

@@ -21,9 +21,11 @@ def _preference(log: Reports, return_tag: str) -> tuple[bool, bool, bool]:
 
 
 def _content(log: Reports, return_tag: str) -> tuple[str, list[tuple[float, str]]]:
-    """A key that is equal for two copies of one log. Its values are text, so that NaN equals itself."""
+    """A key that is equal for logs that give the same figures. Its values are text, so that NaN equals itself."""
     tag = log.return_tag(return_tag)
-    values = [(point.steps, str(point.value)) for point in log.series[tag or log.clock]]
+    if not tag:
+        return "", [(count, "") for count in sorted(log.counts - {0})]
+    values = [(point.steps, str(point.value)) for point in log.series[tag]]
     return log.return_kind(tag), values
 
 
@@ -74,8 +76,15 @@ def best_source(printed: Reports, readers: Sequence[Reader], return_tag: str) ->
     if errors and not usable:
         raise errors[0]
     if not usable:
-        return max(found, key=lambda log: (len(log.counts), log.unread_lines))
+        nearest = max(found, key=lambda log: (len(log.counts), log.unread_lines))
+        if nearest.question and nearest.unread_lines:
+            raise ValueError(f"in {nearest.file}, {nearest.question}")
+        return nearest
     best = max(usable, key=lambda log: _preference(log, return_tag))
+    if best.is_evaluation and not best.return_tag(return_tag):
+        # The training's own file times the same steps better.
+        same = [log for log in usable if _content(log, return_tag) == _content(best, return_tag)]
+        best = min(same, key=lambda log: log.is_evaluation)
     siblings = next(logs for logs in usable_by_reader if best in logs)
     others = _passed_over(best, usable, return_tag)
     # A file of evaluations is checked against the files of all folders, and not only against those of its own.

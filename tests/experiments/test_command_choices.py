@@ -239,3 +239,16 @@ def test_a_return_that_is_no_number_is_quoted_and_not_called_divergence():
     (warning,) = matched("{}/100")["warnings"]
     assert "/100" in warning and "diverged" not in warning
     assert "diverged" in matched("nan.")["warnings"][0]
+
+
+@pytest.mark.parametrize(("header", "row"), [("total_steps,step", "{0}000,{0}"), ("step,global_step", "{0},{0}000")])
+def test_a_total_is_read_and_the_other_count_is_named(tmp_path, header, row):
+    found = read(tmp_path, {"log.csv": (f"{header},return\n", f"{row},{{0}}.5\n".format)})
+    assert_right(found)
+    assert "step:" in found["warnings"][0]
+
+
+def test_files_with_the_same_steps_and_no_returns_need_no_option(tmp_path):
+    logs = {"train.csv": ("step,reward\n", PLAIN[1]), "eval.csv": ("step,reward\n", LOWER[1])}
+    found = read(tmp_path, logs)
+    assert found["steps_per_second"] == pytest.approx(1000) and "train.csv" in found["steps_from"]
