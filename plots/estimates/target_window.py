@@ -66,7 +66,7 @@ class Window:
         if "episode_return" in points[0] and not self.averages_episodes:
             key = "episode_return"
         places = [point[self.axis] for point in points]
-        margins = [_least_return(point[key], record.get("return_digits")) - target for point in points]
+        margins = [point[key] - target for point in points]
         ends_far_below = fmean(margins[bisect_left(places, places[-1] - self.width) :]) < min(0, *margins) / 2
         streak = 0
         longest_streak = 0

@@ -115,11 +115,12 @@ def test_printed_tables_are_still_preferred_to_monitor_files(tmp_path, clock):
 
 
 @pytest.mark.parametrize(
-    ("true_return", "target", "holds"),
+    ("true_return", "target", "is_certain"),
     [
         (4796.0, 4800, False),
         (4806.0, 4800, True),
         (474.6, 475, False),
+        (500.0, 500, False),
         (500.0, 475, True),
         (-110.4, -110, False),
         (-1004.0, -1002, False),
@@ -127,7 +128,16 @@ def test_printed_tables_are_still_preferred_to_monitor_files(tmp_path, clock):
         (0.0, 0, True),
     ],
 )
-def test_a_return_that_is_rounded_up_to_the_target_does_not_hold_it(true_return, target, holds):
+def test_a_return_that_is_rounded_up_to_the_target_holds_it_with_a_remark(true_return, target, is_certain):
     run = figures(printed(true_return)) | {"kind": "command"}
-    assert window_of([run]).measure("holds_target", target, run) == holds
-    assert is_hidden_by_rounding(run, target) != holds
+    assert window_of([run]).measure("holds_target", target, run) == 1
+    assert is_hidden_by_rounding(run, target) != is_certain
+
+
+@pytest.mark.parametrize("count", [2, 4, 8])
+def test_monitors_that_overwrite_each_other_are_told_of_vec_monitor(tmp_path, clock, count):
+    envs = DummyVecEnv([lambda: monitor.Monitor(gymnasium.make("CartPole-v1"), str(tmp_path))] * count)
+    envs.seed(0)
+    train(envs, clock, tmp_path)
+    with pytest.raises(ValueError, match="VecMonitor"):
+        read(tmp_path)

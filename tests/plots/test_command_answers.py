@@ -8,6 +8,7 @@ from program import ROOT
 from plots.estimates.target_window import window_of
 from plots.pages.standard.commands import recommendation
 from plots.pages.standard.groups import groups_of
+from plots.pages.standard.notes import limits
 from plots.pages.standard.tables import marks
 from plots.records import load_records
 from plots.render.blocks import Command
@@ -90,3 +91,10 @@ def test_the_answer_names_a_traceback_and_a_start_up_that_reverses_the_order():
 
 def test_a_last_lucky_episode_among_many_holds_no_target():
     assert steps_to_100(run_of([0, 0, 0, 110] * 50)) == [math.inf]
+
+
+@pytest.mark.parametrize(("steps", "stopped", "warns"), [(400, False, True), (780, False, False), (400, True, False)])
+def test_steps_that_fall_with_the_workers_hint_at_a_shared_file(steps, stopped, warns):
+    fields = {"steps_from": "the sum of the episodes' lengths in monitor.csv", "stopped": stopped}
+    group = group_with(*(fields | {"counts": {"environment_steps": count}} for count in (800, steps)))
+    assert ("VecMonitor" in " ".join(limits(group))) == warns

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
+from experiments.command.monitor import SHARED_FILE_ADVICE
 from experiments.command.progress import UNIT_ADVICE
 from experiments.criteria import run_traits
 from plots.estimates.target_window import is_hidden_by_rounding
@@ -18,6 +19,7 @@ from prl.machine_load import RUN_LIMIT
 from prl.modes import network_name
 from prl.records import REPEATED_COUNTS, is_unseeded
 
+_LEAST_SHARE_OF_STEPS = 0.7  # two workers that overwrite each other leave half
 _MOST_NAMES = 8
 _SIZES = ("environments", "steps_per_round", "minibatch", "steps")
 # The warning that is shown at the top of the page, and in the terminal, if any row has this remark.
@@ -52,8 +54,10 @@ _WARNINGS = {
     "changing speed": "The **speed changed during some runs**, as it does after a warm-up, so let them run for longer. "
     "The table of remarks has the later speed.",
     "rounded returns": "Some programs **print their returns with three digits**. A return that is rounded to the "
-    "target may have been below it, so it does not count. Let them write events or a CSV file below `{{output}}`, or "
-    "lower the target by half of the last digit.",
+    "target holds it, although it may have been just below. For exact returns, let them write events or a CSV file "
+    "below `{{output}}`.",
+    "fewer steps with more workers": "Some **logs count fewer steps with more workers**, so their speedups may be too "
+    f"low. If several environments write to the same file, {SHARED_FILE_ADVICE}.",
     "traceback": "Some commands **printed a traceback**, so a worker may have died. The table of remarks quotes it.",
 }
 # Groups that time whole trainings omit the remarks on steady-state speed.
@@ -81,6 +85,16 @@ def _learns_the_same(cell: Cell, baseline: Cell) -> bool:
         return False
     digests = {replicate: run.get("parameters_digest") for replicate, run in baseline.runs.items()}
     return all(digests.get(replicate) == run.get("parameters_digest", "") for replicate, run in cell.runs.items())
+
+
+def _loses_steps(cell: Cell, baseline: Cell) -> bool:
+    """Whether a command's whole runs log far fewer steps in a file than the baseline's do with fewer workers."""
+    source = cell.record.get("steps_from", "")
+    if cell.workers <= baseline.workers or not baseline.is_command or not source.startswith(("the sum", "the column")):
+        return False
+    own = [run["counts"]["environment_steps"] for run in cell.runs.values() if not run.get("stopped")]
+    of_baseline = [run["counts"]["environment_steps"] for run in baseline.runs.values()]
+    return bool(own and of_baseline and max(own) < _LEAST_SHARE_OF_STEPS * min(of_baseline))
 
 
 def _remarks(group: Group, cell: Cell) -> list[str]:
@@ -132,6 +146,7 @@ def _remarks(group: Group, cell: Cell) -> list[str]:
         del applies["too few evaluations"]
         applies["unknown unit"] = cell.lacks_unit
         applies["repeated counts"] = any(run.get("steps_unit") == REPEATED_COUNTS for run in cell.runs.values())
+        applies["fewer steps with more workers"] = _loses_steps(cell, baseline)
         applies["partly reported"] = cell.is_partly_reported
         applies[f"changing speed: {whole(cell.late_speed or 0)} steps/s in the second half"] = cell.late_speed
         applies[f"traceback: {cell.traceback}"] = cell.traceback
