@@ -18,6 +18,7 @@ from matplotlib.patches import Patch
 from prl.errors import Error
 from prl.output_file import check_output, write_output
 from prl.records import Record, load_record, read_json
+from prl.seed_bands import draw_seeds, label_of, seed_groups
 
 # Okabe and Ito (2008), which stay distinct with every common colour blindness.
 COLOURS = ("#0072b2", "#e69f00", "#009e73", "#d55e00", "#cc79a7", "#56b4e9", "#000000")
@@ -61,21 +62,35 @@ def learning_curve(record: Record, axis: str) -> tuple[list[float], list[float],
     return [group[-1][axis] for group in groups], returns, "training"
 
 
-def _draw_curves(axes: Axes, records: Mapping[Path, Record], axis: str) -> None:
+def _draw_curves(axes: Axes, records: Mapping[Path, Record], axis: str, each_seed: bool = False) -> None:
     lines, labels = [], []
-    for index, (path, record) in enumerate(records.items()):
+    curves = {}
+    kinds = {}
+    for path, record in records.items():
         try:
             at, returns, kind = learning_curve(record, axis)
         except (KeyError, TypeError):
             raise Error(f"{path} has no returns: give records of prl train with a network") from None
         if not at:
             raise Error(f"no episode ended in {path}: train longer, or give --evaluate-every")
+        curves[path] = at, returns
+        kinds[path] = kind
+    groups = [[path] for path in records] if each_seed else seed_groups(records, kinds)
+    for index, paths in enumerate(groups):
         dashes = ("-", "--", ":")[index // len(COLOURS) % 3]
-        lines += axes.plot(at, returns, dashes, color=COLOURS[index % len(COLOURS)], marker="o" * (len(at) == 1))
-        labels.append(f"{path} ({kind})")
+        line, shown = draw_seeds(axes, [curves[path] for path in paths], COLOURS[index % len(COLOURS)], dashes)
+        lines.append(line)
+        first = paths[0]
+        if len(paths) == 1:
+            labels.append(f"{first} ({kinds[first]})")
+        else:
+            labels.append(f"{label_of(records[first], list(records.values()))} ({kinds[first]}, {shown})")
     axes.set(xlabel="environment steps" if axis == "steps" else "training seconds", ylabel="return")
     axes.grid(color=_ACTIVITIES["wait"])
-    axes.legend(lines, labels, frameon=False)
+    if len(groups) < len(records):
+        axes.legend(lines, labels, frameon=False, loc="lower left", bbox_to_anchor=(0, 1), fontsize="small")
+    else:
+        axes.legend(lines, labels, frameon=False)
 
 
 def _timeline(path: Path, trace: Record) -> Timeline:
@@ -113,6 +128,7 @@ def main(words: list[str]) -> int:
         "--output", type=Path, default=Path("plot.png"), metavar="FILE", help=".png, .svg or .pdf [plot.png]"
     )
     parser.add_argument("--x", choices=("steps", "seconds"), default="steps", help="axis of learning curves [steps]")
+    parser.add_argument("--each-seed", action="store_true", help="a line for each record, and no median over seeds")
     parser.add_argument("--until", type=float, metavar="SECONDS", help="draw only the start of timelines")
     parser.add_argument("--title", action="append", metavar="TEXT", help="title of each trace, in order [file name]")
     options = parser.parse_args(words)
@@ -132,7 +148,7 @@ def main(words: list[str]) -> int:
         figure = Figure((8, sum(heights) + 0.4 * bool(traces)), layout="constrained")
         panels = list(figure.subplots(len(heights), 1, squeeze=False, height_ratios=heights).flat)
         if records:
-            _draw_curves(panels.pop(0), records, options.x)
+            _draw_curves(panels.pop(0), records, options.x, options.each_seed)
         for axes, title, timeline in zip(panels, titles, timelines.values(), strict=True):
             _draw_timeline(axes, title, timeline, options.until)
         if traces:
