@@ -45,6 +45,7 @@ std::string usual_spelling(const std::string& option, const std::string& type, c
     if (meaning != keyword.means.end() && option == option_name(keyword.same + keyword.sets)) return meaning->second;
   }
   if (option == "--algorithm") return known_spelling(text, algorithm_names());
+  if (option == "--stop-at-return" && plain_words(text) == "none") return "";
   if (option == "--env") return environment_spelling(text);
   if (type == "N|auto" && plain_words(text) == "auto") return "auto";
   if (type == "N" || type == "N|auto") return plain_count(text);

@@ -4,12 +4,15 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <sstream>
 
 #include "algorithms/networks/network_setting.hpp"
 #include "runner/cli/option_spellings.hpp"
 #include "runner/config/mode_fields.hpp"
 #include "runner/config/spelling.hpp"
+#include "runner/io/measured_progress.hpp"
+#include "runner/loop/target_return.hpp"
 #include "runner/tabular/tabular_record.hpp"
 
 namespace prl {
@@ -107,6 +110,22 @@ void require_same_kind_of_network(const Json& settings, const Options& typed) {
   }
 }
 
+// Whether the command lengthens a run that holds its target. With that target the run would train no further.
+bool extends_solved_run(const Json& header, const Json& mode, const Options& typed) {
+  if (!mode.contains("stop_at_return")) return false;
+  const auto typed_count = [&typed](const char* option) {
+    return typed.contains(option) ? std::strtol(plain_count(typed.at(option)).c_str(), nullptr, 10) : 0L;
+  };
+  const Json& settings = header.at("settings");
+  const auto steps = settings.at("/steps").get<long>();
+  RunConfiguration saved;
+  saved.rounds = steps / std::max(1L, settings.value("/steps_per_round", 1L));
+  if (typed_count("--steps") <= steps && typed_count("--rounds") <= saved.rounds) return false;
+  saved.evaluation.every_rounds = std::max(1, settings.value("/evaluation/every_rounds", 1));
+  saved.evaluation.stop_at_return = mode.at("stop_at_return").get<double>();
+  return point_that_holds_target(saved, progress_from(header.at("measured")).curve) != nullptr;
+}
+
 }  // namespace
 
 std::string resumed_algorithm(const Json& header) { return header.at("settings").at("/algorithm").get<std::string>(); }
@@ -137,6 +156,7 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
     }
   }
   for (const char* key : kOfEveryMode) take(mode, key, option_name(key), options);
+  if (extends_solved_run(header, mode, typed)) options.erase("--stop-at-return");
   if (typed.contains("--checkpoint")) take(mode, "checkpoint_every", "--checkpoint-every", options);
   take(settings, "/steps", "--steps", options);
   if (typed.contains("--rounds")) options.erase("--steps");

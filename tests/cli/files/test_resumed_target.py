@@ -127,3 +127,19 @@ def test_a_lower_target_was_held_where_a_run_with_that_target_stops(tmp_path):
 def test_a_run_without_evaluations_cannot_get_a_target(tmp_path):
     train(tmp_path, "--env CartPole-v1 --rounds 2 --stop-after 1 --checkpoint kept")
     expect_usage_error(run(["train", "--resume", "kept", "--stop-at-return", "5"], tmp_path), "new run")
+
+
+@pytest.mark.parametrize(
+    ("cut", "options", "rounds"),
+    [
+        (0, "--rounds 40", 40),
+        (0, "--steps 10.24k", 40),
+        (0, "--stop-at-return none", 30),
+        (0, "--rounds 30", 10),
+        (0, "--rounds 40 --stop-at-return 1", 10),
+        (9, "--rounds 40", 10),
+    ],
+)
+def test_only_a_run_that_holds_its_target_drops_it_when_it_is_extended(tmp_path, cut, options, rounds):
+    train(tmp_path, STOP, f"--steps-per-round 256 --stop-after {cut} --checkpoint kept")
+    assert record_of(tmp_path, f"--resume kept {options}")["counts"]["rounds"] == rounds
