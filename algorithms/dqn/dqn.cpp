@@ -286,11 +286,18 @@ void DqnLearner::finish_update() {
       shard->priorities->set_priority(shard->slots[j], priority_of(shard->errors[j]));
     }
   }
-  if (setting_.target_interval > 0 && adam_.updates() % setting_.target_interval == 0) refresh_target();
+  if (setting_.target_interval > 0 && adam_.updates() % setting_.target_interval == 0) update_target();
 }
 
 void DqnLearner::take_agreed() {
-  if (setting_.target_interval == 0) refresh_target();
+  if (setting_.target_interval == 0) update_target();
+}
+
+void DqnLearner::update_target() {
+  if (setting_.tau == 1.0F) return refresh_target();
+  const double kept = std::pow(1.0 - static_cast<double>(setting_.tau), static_cast<double>(setting_.polyak_steps));
+  const auto weight = static_cast<float>(1.0 - kept);
+  for (std::size_t i = 0; i < target_.size(); ++i) target_[i] += weight * (storage_.parameters[i] - target_[i]);
 }
 
 void DqnLearner::refresh_target() { std::copy(storage_.parameters.begin(), storage_.parameters.end(), target_.data()); }

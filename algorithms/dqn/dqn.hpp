@@ -2,7 +2,9 @@
 //
 //   for every round: transitions of n steps into the replay (n_step_assembler.hpp);  for every update that is due:
 //     batch ~ replay, uniformly or by priority,  targets and g = grad L (dqn_loss.hpp),  g <- g min(1, c / |g|),
-//     theta <- Adam(theta, g),  p_i <- |error_i| + 1e-6,  every C updates  theta' <- theta
+//     theta <- Adam(theta, g),  p_i <- |error_i| + 1e-6,  every C updates  theta' <- theta' + w (theta - theta')
+//
+// The weight w = 1 - (1 - tau)^k is that of k Polyak steps towards the same theta. With tau = 1 the update is a copy.
 //
 // With C = 0 theta' are the parameters as of the last meeting with other learners, until then the first ones: the global
 // theta of a parameter server in delta_i = r + gamma max Q(s', . ; theta) - Q(s, a; theta_i) (document D2, section 4.1).
@@ -85,6 +87,7 @@ class DqnLearner final : public Learner {
   int take_steps(const SegmentView& segment, Shard& shard);
   void set_first_priorities(Shard& shard, int added);
   void refresh_target();
+  void update_target();
   void draw_batch(Shard& shard) const;
   // Targets of the first `rows` rows of the shard's batch.
   void compute_targets(Shard& shard, int rows) const;

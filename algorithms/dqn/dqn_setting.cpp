@@ -45,7 +45,9 @@ std::vector<SettingField> fields_of(DqnSetting& s) {
           number_field("max_gradient_norm", s.max_gradient_norm, 0.0, 1e30,
                        "clip gradients to this global norm; 0 for no clipping"),
           number_field("adam_epsilon", s.adam.epsilon, 1e-12, 1.0, "Adam's epsilon"),
-          backpropagation_field(s.backpropagation)};
+          backpropagation_field(s.backpropagation),
+          number_field("tau", s.tau, 0.0, 1.0, "Polyak coefficient of the target networks; 1 copies them"),
+          number_field("polyak_steps", s.polyak_steps, 1e-3, 1e9, "how often one target update applies tau")};
 }
 
 void check_round(const DqnSetting& setting, int environments, int shards) {

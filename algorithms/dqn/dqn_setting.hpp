@@ -37,6 +37,8 @@ struct DqnSetting {
   ExplorationSetting exploration{.kind = Exploration::kScheduled};  // its environments come from the run
   Backpropagation backpropagation = Backpropagation::kFlat;
   bool anneal_learning_rate = false;  // linearly to 0 over total_rounds
+  float tau = 1.0F;
+  float polyak_steps = 1.0F;
 };
 
 std::vector<SettingField> fields_of(DqnSetting& setting);

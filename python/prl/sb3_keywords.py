@@ -14,6 +14,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from prl.sb3_gaps import check_left_out, remedy, train_freq_in_steps
+
 _NUMBER = r"[-+]?(\d[\d_]*\.?\d*|\.\d+)([eE][-+]?\d+)?"
 _LEFT_OUT = "cannot be expressed, and is left out"
 _GROUPS = ("policy_kwargs", "normalize")
@@ -118,7 +120,8 @@ def _options(keyword: Keyword, value: Any) -> tuple[dict[str, str], str]:
         return (layers, "") if (layers := _layers(value)) else ({}, _LEFT_OUT)
     value, annealed = _schedule(value) if keyword.schedule else (value, False)
     text = _text(keyword.name, value)
-    if keyword.only is not None:
+    # The program warns of target_kl itself, since it must also check the epochs.
+    if keyword.only is not None and keyword.name != "target_kl":
         return {}, "" if text in keyword.only else _LEFT_OUT
     if text in (None, "{}"):
         return {}, _LEFT_OUT
@@ -134,8 +137,14 @@ def announced(warnings: list[str]) -> dict[str, str]:
     return {"PRL_EARLIER_WARNINGS": json.dumps(warnings)}
 
 
-def translated(algorithm: str, settings: Mapping[Any, Any]) -> tuple[dict[str, str], list[str]]:
-    """Options by their names with underscores, and a warning for each keyword that they do not carry over exactly."""
+def translated(
+    algorithm: str, settings: Mapping[Any, Any], beside: Mapping[str, Any] | None = None
+) -> tuple[dict[str, str], list[str]]:
+    """Options by their names with underscores, and a warning for each keyword that they do not carry over exactly.
+
+    `beside` has the run's other options by such names, which override the settings. Raises Error.
+    """
+    beside = beside or {}
     known, flat = keywords_of(algorithm), dict(_flat(settings))
     options: dict[str, str] = {}
     warnings = []
@@ -145,12 +154,20 @@ def translated(algorithm: str, settings: Mapping[Any, Any]) -> tuple[dict[str, s
         del flat["optimizer_class"], flat["optimizer_kwargs"]
         options["rmsprop_epsilon"] = _text("eps", arguments["eps"]) or ""
         warnings.append("optimizer_class RMSpropTFLike: prl's mean square starts at 0, not at 1")
+    if algorithm == "a2c" and re.search(r"\bAdam\b", str(flat.get("optimizer_class"))):
+        del flat["optimizer_class"]
+        flat["use_rms_prop"] = False
+    if steps := train_freq_in_steps(flat.get("train_freq"), beside):
+        flat["train_freq"] = steps
     for key, value in flat.items():
         if value is None:
             continue
         made, lost = _options(known[key], value) if key in known else ({}, _LEFT_OUT)
         options |= made
+        is_open = key in known and known[key].only is None and (known[key].same or key) not in beside
+        if lost == _LEFT_OUT and (is_open or key == "optimizer_class"):
+            check_left_out(key, {**flat, **beside})
         if lost:
             shown = f" {value!r:.60}" if isinstance(value, str | int | float) else ""
-            warnings.append(f"{key}{shown} {lost}")
+            warnings.append(f"{key}{shown} {lost}: {remedy(algorithm, key)}")
     return options, warnings

@@ -55,8 +55,8 @@ def _from_sb3(options: dict[str, Any]) -> tuple[dict[str, Any], list[str]]:
         return options, []
     algorithm = str(options.get("algorithm") or options.get("algo")).lower()
     discount = {"gamma": options["gamma"]} if "gamma" in options and "normalize" in theirs else {}
-    made, warnings = translated(algorithm if algorithm in ALGORITHMS else "ppo", theirs | discount)
     others = {name: value for name, value in options.items() if name not in theirs and value is not None}
+    made, warnings = translated(algorithm if algorithm in ALGORITHMS else "ppo", theirs | discount, others)
     return made | others, warnings
 
 

@@ -12,7 +12,7 @@ from typing import Any
 
 import yaml
 
-from prl.errors import Error
+from prl.errors import MEASURE_OWN_TRAINER, Error
 from prl.options import given, name_of, without
 from prl.sb3_keywords import ALGORITHMS, KEYWORDS, announced, keywords_of, translated
 
@@ -23,7 +23,8 @@ _VARIANTS = {
     "maskable_ppo": "ppo",
     "maskableppo": "ppo",
 }
-_NOT_IN_PRL = ("ars", "crossq", "ddpg", "her", "qrdqn", "td3", "tqc")
+# The zoo's other algorithms, each with the closest one of prl.
+_NOT_IN_PRL = {"ars": "ppo", "crossq": "sac", "ddpg": "sac", "her": "sac", "qrdqn": "dqn", "td3": "sac", "tqc": "sac"}
 # What prl's own Atari protocol does.
 _ATARI = {"frame_stack": 4, "env_wrapper": ["stable_baselines3.common.atari_wrappers.AtariWrapper"]}
 
@@ -85,6 +86,9 @@ def _entry(path: Path, environment: str) -> dict[Any, Any]:
     unversioned = {str(key).lower().rpartition("-v")[0]: key for key in entries}
     wanted = [*(key for key in entries if str(key).lower() == name), unversioned.get(name.rpartition("-v")[0] or name)]
     atari = re.search(r"(^|:)ale(/|_py:)|(noframeskip|deterministic)-v\d", environment.lower())
+    # A factory that applies an entry's wrappers has another name than the entry.
+    if environment.startswith("py:") and len(entries) == 1:
+        wanted += entries
     for key in [*wanted, "atari" if atari else "default"]:
         if isinstance(entries.get(key), dict):
             print(f"{path}: using the entry {key}", file=sys.stderr)
@@ -111,7 +115,10 @@ def _algorithm(path: Path, entry: dict[Any, Any], asked: str | None) -> str:
         print(f"prl: warning: {path}: its name gives no algorithm, so prl takes ppo; else {remedy}", file=sys.stderr)
         return "ppo"
     if name in _NOT_IN_PRL:
-        raise Error(f"it is for {name}, which prl does not have: to try its settings with another, {remedy}")
+        raise Error(
+            f"it is for {name}, which prl does not have: to try its settings with the closest algorithm, give "
+            f"--algorithm {_NOT_IN_PRL[name]}, or {MEASURE_OWN_TRAINER}"
+        )
     if name not in (*_VARIANTS, *ALGORITHMS):
         raise Error(f"the zoo has no {name}: {remedy}")
     if ("lstm" in name or "recurrent" in name) and "Lstm" not in (policy := str(entry.get("policy", "MlpPolicy"))):
@@ -133,11 +140,11 @@ def expansion(words: Sequence[str]) -> tuple[list[str], dict[str, str]]:
     try:
         entry = {key: _parsed(key, value) for key, value in _entry(path, environment).items()}
         algorithm = _algorithm(path, entry, own.get("--algorithm"))
+        settings = {key: one for key, one in entry.items() if not atari or _ATARI.get(key) != one}
+        beside = {name[2:].replace("-", "_"): value for name, value in own.items()}
+        made, warnings = translated(algorithm, settings, beside)
     except Error as error:
         raise Error(f"--zoo {path}: {error}") from None
-    made, warnings = translated(
-        algorithm, {key: one for key, one in entry.items() if not atari or _ATARI.get(key) != one}
-    )
     variables = announced([f"{path}: {warning}" for warning in warnings])
     for one in KEYWORDS:
         # A constant that overrides a schedule is constant.
@@ -145,6 +152,9 @@ def expansion(words: Sequence[str]) -> tuple[list[str], dict[str, str]]:
             made.pop(one.schedule, None)
     if "--hidden" in own:
         made = {name: text for name, text in made.items() if not name.endswith(("hidden", "trunk"))}
+    if "--network" in own:
+        of_layers = ("hidden", "trunk", "activation", "ortho_init")
+        made = {name: text for name, text in made.items() if not name.endswith(of_layers)}
     if "--rounds" in own:
         made.pop("steps", None)
     has_cnn = (atari or made.get("policy", "").startswith("Cnn")) and algorithm in ("ppo", "a2c", "dqn")
@@ -152,5 +162,7 @@ def expansion(words: Sequence[str]) -> tuple[list[str], dict[str, str]]:
         # With a CNN, net_arch describes the layers after the one that policy and value share.
         made["policy_hidden"] = made["value_hidden"] = made.pop("hidden")
     made = {"algorithm": algorithm, "preset": "sb3-atari" if has_cnn else "sb3-defaults", "n_envs": "1"} | made
+    if "--algorithm" not in own and "maskable" in (_named_algorithm(path) or ""):
+        made["algorithm"] = "maskable-ppo"  # so that a missing mask is reported
     options = {f"--{name.replace('_', '-')}": text for name, text in made.items()}
     return [*(word for pair in options.items() if pair[0] not in own for word in pair), *words], variables

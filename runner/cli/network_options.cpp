@@ -37,12 +37,14 @@ void refuse_own_layers(const TrainOptions& options) {
   }
 }
 
-void leave_out_layers(RunConfiguration& c) {
+void leave_out_layers(const TrainOptions& options, RunConfiguration& c) {
   NetworkSpec& network = c.network;
   if (network.sde || network.recurrent) {
     c.warnings.push_back(fmt::format("--preset {} has {}, which is left out with --network", c.preset,
                                      network.sde ? "state-dependent exploration" : "an LSTM"));
   }
+  // Under gSDE this is the deviation of each feature's weight, which is far smaller than that of an action.
+  if (network.sde && !asks_for(options, "initial_log_std")) network.initial_log_std = 0.0F;
   network.hidden.clear();
   network.policy_hidden.clear();
   network.value_hidden.clear();
@@ -124,8 +126,8 @@ void check_module_options(const TrainOptions& options) {
   if (c.module.name.empty()) return;
   const std::string_view reason = descriptor_of(default_setting(options.algorithm)).capabilities.why_not_module;
   require(reason.empty(),
-          fmt::format("there is no {} with --network: {}; give --algorithm ppo, a2c, vtrace, reinforce or dqn",
-                      options.algorithm, reason));
+          fmt::format("there is no {} with --network: {}; give --algorithm ppo, a2c, vtrace, reinforce or dqn, or {}",
+                      options.algorithm, reason, kMeasureOwnTrainer));
   require(c.collect != CollectMode::kGpu,
           "--collect gpu compiles prl's own network into a kernel: with --network give --collect serial, threads, "
           "processes or mpi");
@@ -136,10 +138,12 @@ void take_module(const TrainOptions& options, RunConfiguration& c) {
   refuse_own_layers(options);
   const EnvironmentInfo info = environment_of(c).info();
   require(info.agents == 0,
-          fmt::format("{} is a multi-agent environment, and --network is for one agent: omit it", c.environment));
+          fmt::format("{} is a multi-agent environment, and --network is for one agent: omit it, or {}", c.environment,
+                      kMeasureOwnTrainer));
   const std::string_view reason = why_not(c.algorithm(), c.network.action_kind);
-  require(reason.empty(), fmt::format("there is no {} on {}: {}", c.algorithm(), c.environment, reason));
-  leave_out_layers(c);
+  require(reason.empty(), fmt::format("there is no {} on {}: {}; give --algorithm ppo, or {}", c.algorithm(),
+                                      c.environment, reason, kMeasureOwnTrainer));
+  leave_out_layers(options, c);
   const std::optional<StoredModule> stored = stored_module_of(c);
   const std::vector<ColumnRange> raw_columns = limit_normalisation(options, info.observation_parts, stored, c);
   const ModulePurpose purpose{.observation_parts = info.observation_parts,

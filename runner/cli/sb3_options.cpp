@@ -11,6 +11,7 @@
 #include "runner/cli/add_option.hpp"
 #include "runner/cli/train_options.hpp"
 #include "runner/config/sb3_keywords.hpp"
+#include "runner/config/validation_parts.hpp"
 
 namespace prl {
 namespace {
@@ -20,6 +21,7 @@ constexpr long kLargestCount = 1'000'000'000;
 constexpr double kExplorationFraction = 0.1;
 constexpr int kStepsOfTrpo = 2048;
 constexpr int kStepsAndBatchOfRecurrentPpo = 128;
+constexpr int kEpochsOfPpo = 10;
 
 int checked(const char* option, long value, long least = 1) {
   if (value >= least && value <= kLargestCount) return static_cast<int>(value);
@@ -44,6 +46,13 @@ std::optional<std::string> taken_text(std::optional<Value>& option) {
   return value ? std::optional(fmt::format("{}", *value)) : std::nullopt;
 }
 
+// The end of the warning about a keyword that is left out.
+std::string way_on(const std::string& keyword) {
+  if (keyword == "verbose" || keyword == "stats_window_size") return "";
+  const char* const effect = keyword == "target_kl" ? ", so every round makes all its epochs" : "";
+  return fmt::format("{}: to keep it, {}", effect, kMeasureOwnTrainer);
+}
+
 class Translation {
  public:
   Translation(const RulePreset& preset, TrainOptions& options, std::vector<std::string>& warnings)
@@ -58,8 +67,9 @@ class Translation {
         return plain_words(*text) == value || (as_number(value) && as_number(value) == as_number(*text));
       };
       if (!text || equal("none") || std::ranges::any_of(*keyword.only, equal)) continue;
-      warnings_.push_back(fmt::format("{} {:.60} cannot be expressed for {}, and is left out", keyword.name, *text,
-                                      options_.algorithm));
+      warnings_.push_back(fmt::format("{} {:.60} cannot be expressed for {}, and is left out{}", keyword.name, *text,
+                                      options_.algorithm, way_on(keyword.name)));
+      if (keyword.name == "target_kl") refuse_unlimited_epochs();
     }
     for (const auto& [name, text] : sb3_.unsupported) refuse({option_name(name).c_str()});
   }
@@ -100,13 +110,18 @@ class Translation {
     if (name.ends_with("LstmPolicy")) {
       set("--policy", "recurrent", std::string("lstm"));
       if (std::exchange(given<bool>("sde"), std::nullopt) == true) {
-        warnings_.emplace_back("use_sde cannot be expressed with an LSTM, and is left out");
+        // Under gSDE this is the deviation of each feature's weight, which is far smaller than that of an action.
+        given<float>("initial_log_std").reset();
+        warnings_.push_back("use_sde cannot be expressed with an LSTM, and is left out with its log_std_init" +
+                            way_on("use_sde"));
       }
       warnings_.push_back(fmt::format(
           "policy {}: prl's LSTM stands behind the hidden layers and is as wide as the last of them", name));
     } else if (!same) {
       warnings_.push_back(
-          fmt::format("policy {} cannot be expressed: the network is that of the preset and --hidden", name));
+          fmt::format("policy {} cannot be expressed: the network is that of the preset and --hidden; give "
+                      "your own as --network, or {}",
+                      name, kMeasureOwnTrainer));
     }
   }
 
@@ -193,8 +208,8 @@ class Translation {
   void updates() {
     const auto* dqn = std::get_if<DqnSetting>(&preset_.setting);
     const auto* sac = std::get_if<SacSetting>(&preset_.setting);
-    if (dqn == nullptr) refuse({"--target-update-interval", "--exploration-fraction"});
-    if (!replays()) return refuse({"--train-freq", "--gradient-steps"});
+    if (dqn == nullptr) refuse({"--exploration-fraction"});
+    if (!replays()) return refuse({"--target-update-interval", "--train-freq", "--gradient-steps"});
     const int steps = round_steps();
     const bool reshaped = sb3_.n_envs || sb3_.train_freq || sb3_.gradient_steps;
     const double each_step = dqn != nullptr ? 1.0 / dqn->train_every : static_cast<double>(sac->updates_per_step);
@@ -204,6 +219,7 @@ class Translation {
     if (sac != nullptr && reshaped) {
       set("--gradient-steps", "updates_per_step", static_cast<float>(count) / static_cast<float>(steps));
     }
+    if (sac != nullptr) sac_target(*sac, steps);
     if (dqn != nullptr) dqn_schedule(*dqn, steps, reshaped ? count : 0);
   }
 
@@ -223,7 +239,6 @@ class Translation {
   std::optional<std::string> take(const std::string& name) {
     options_.given.erase(option_name(name));
     if (name == "n_steps") return taken_text(sb3_.n_steps);
-    if (name == "target_update_interval") return taken_text(sb3_.target_update_interval);
     for (auto& [setting, value] : options_.settings) {
       if (known_spelling(name, {setting}) != setting || !std::visit([](auto& one) { return one.has_value(); }, value))
         continue;
@@ -237,6 +252,35 @@ class Translation {
   template <typename Value>
   std::optional<Value>& given(const char* setting) {
     return std::get<std::optional<Value>>(options_.settings.try_emplace(setting, std::optional<Value>()).first->second);
+  }
+
+  // Beside target_kl, more epochs than the default are an upper limit that a round is not meant to reach.
+  void refuse_unlimited_epochs() {
+    const int epochs = given<int>("epochs").value_or(0);
+    require(epochs <= kEpochsOfPpo || !options_.base.checkpoint.resume.empty(),
+            fmt::format("prl's PPO has no target_kl to end its {} epochs early: give --target-kl none to make them "
+                        "all, or --n-epochs {} or fewer, or {}",
+                        epochs, kEpochsOfPpo, kMeasureOwnTrainer));
+  }
+
+  // Stable-Baselines3 moves SAC's targets in a round's updates 0, n, 2n and so on. prl moves them in every update.
+  void sac_target(const SacSetting& preset, int steps) {
+    const int interval = checked("--target-update-interval", sb3_.target_update_interval.value_or(1));
+    const bool has_saved_tau = !options_.base.checkpoint.resume.empty() && !options_.written.contains("--tau");
+    std::optional<float>& tau = given<float>("tau");
+    const float theirs = tau.value_or(preset.tau);
+    if (interval == 1 || (has_saved_tau && tau) || !(theirs >= 0.0F && theirs <= 1.0F)) return;
+    const auto each_step = static_cast<double>(given<float>("updates_per_step").value_or(preset.updates_per_step));
+    const double updates = std::max(1.0, std::round(each_step * steps));
+    const double moves = std::ceil(updates / interval);
+    require(theirs < 1.0F || moves == updates,
+            "sac moves its targets in every update, so tau 1 would leave it without any: give a --tau like 0.005 in "
+            "place of --target-update-interval");
+    tau = static_cast<float>(1.0 - std::pow(1.0 - static_cast<double>(theirs), moves / updates));
+    warnings_.push_back(
+        fmt::format("target_update_interval {} moves the targets in {} of a round's {} updates: prl moves them as far, "
+                    "with tau {:.3g} in every update",
+                    interval, moves, updates, *tau));
   }
 
   // `updates` is 0 where the preset's ratio stays.
@@ -253,9 +297,16 @@ class Translation {
       // Stable-Baselines3 copies the target network after whole steps of all environments, and at most once a round.
       const int target = checked("--target-update-interval",
                                  sb3_.target_update_interval.value_or(preset.target_interval * preset.train_every));
-      const int period = std::max(target - target % std::max(1, options_.base.environments), steps);
+      const int environments = std::max(1, options_.base.environments);
+      const int their_period = std::max(target - target % environments, environments);
+      const int period = std::max(their_period, steps);
       const int interval = std::max(1, period / between);
       set("--target-update-interval", "target_interval", interval);
+      // Unlike a copy, a soft update that is repeated within a round moves the target further each time.
+      if (given<float>("tau").value_or(preset.tau) < 1.0F && given<int>("target_interval") == interval) {
+        set("--target-update-interval", "polyak_steps",
+            static_cast<float>(interval * between) / static_cast<float>(their_period));
+      }
       if (sb3_.target_update_interval && steps > 0 && period % steps != 0) {
         warnings_.push_back(fmt::format(
             "target_update_interval {} is no multiple of the {} steps of a round: prl copies after every {} updates",
@@ -313,7 +364,7 @@ void add_sb3_options(CLI::App& command, Sb3Options& options) {
   add_value(command, "--train-freq", options.train_freq, "N", "steps of each environment per round (dqn, sac)");
   add_value(command, "--gradient-steps", options.gradient_steps, "N", "updates per round; -1: one a step (dqn, sac)");
   add_value(command, "--target-update-interval", options.target_update_interval, "N",
-            "environment steps between copies to the target network (dqn)");
+            "environment steps between updates of the target network (dqn); for sac, updates between them");
   add_value(command, "--exploration-fraction", options.exploration_fraction, "X",
             "share of the run over which epsilon falls (dqn)");
   add_value(command, "--total-target-entropy", options.total_target_entropy, "X",

@@ -7,6 +7,9 @@
 
 namespace prl {
 
+// The way on for whatever prl cannot train. python/prl/errors.py has the same words.
+inline constexpr const char* kMeasureOwnTrainer = "measure your own trainer with prl reproduce --command";
+
 // Throws UsageError(message) unless `holds`.
 inline void require(bool holds, const std::string& message) {
   if (!holds) throw UsageError(message);

@@ -169,9 +169,11 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(opt
   bool extended = false;
   bool same_source = false;
   bool same_module = false;
+  bool predates_soft_target = false;
   file_.read_header([&](const Json& header) {
     const Json& settings = header.at("settings");
     extended = settings.value("/steps", 0L) < c.steps();
+    predates_soft_target = !settings.contains("/hyperparameters/tau");
     same_source = same_environment(settings.value("/environment", ""), c.environment);
     const Json module = settings.value("/network", Json());
     same_module = module.is_string() && same_environment(module.get<std::string>(), c.module.name);
@@ -181,6 +183,7 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(opt
   });
   file_.check_settings(defining_settings(c), [&](const std::string& name) {
     if (same_module && name == "/network") return true;
+    if (predates_soft_target && (name.ends_with("/tau") || name.ends_with("/polyak_steps"))) return true;
     return (extended && name == "/steps") || (same_source && name == "/environment") || may_differ(name, use, c);
   });
   file_.read_header([this](const Json& header) {
@@ -242,7 +245,8 @@ RunConfiguration going_on(RunConfiguration c) {
   if (!c.checkpoint.resume.empty()) c.checkpoint.resumed = std::make_shared<Checkpoint>(CheckpointUse::kResume, c);
   const bool has_own_learner = c.checkpoint.resumed && c.checkpoint.learner_from.empty();
   if (has_own_learner && point_that_holds_target(c, c.checkpoint.resumed->reached().so_far.curve) != nullptr) {
-    c.warnings.emplace_back("the resumed run already holds its target: to train on, give a higher --stop-at-return");
+    c.warnings.emplace_back(
+        "the resumed run already holds its target: to train on, give a higher --stop-at-return, or none as its value");
   } else if (c.checkpoint.resumed && c.checkpoint.resumed->parameters_only()) {
     c.warnings.emplace_back(
         "the checkpoint of a failed run holds only its parameters: the optimiser with its learning-rate schedule, any "

@@ -24,10 +24,12 @@ _SOURCES: dict[str, Callable[[Record], str]] = {
     "optimiser": lambda s: repr(s["optimiser"] == "rmsprop"),
     "temperature": lambda s: repr(f"auto_{s['temperature']}" if s["learn_temperature"] else s["temperature"]),
     "target_entropy": lambda s: f"{s['target_entropy']!r} * env.action_space.low.size",
-    "target_interval": lambda s: repr(max(1, s["target_interval"] * s["train_every"])),
+    "target_interval": lambda s: repr(
+        max(1, round(s["target_interval"] * s["train_every"] / s.get("polyak_steps", 1)))
+    ),
     "epsilon_steps": lambda s: f"{max(1, s['epsilon_steps']) / s['steps']:.6g}",
 }
-_OF_THE_SET_UP = ("minibatch", "batch", "train_every", "updates_per_step")
+_OF_THE_SET_UP = ("minibatch", "batch", "train_every", "updates_per_step", "polyak_steps")
 
 
 @dataclass(frozen=True)
@@ -115,7 +117,7 @@ def sb3_keywords(configuration: Record, defaults: Record) -> tuple[dict[str, str
     left = [name for name, value in settings.items() if value != defaults["hyperparameters"][name]]
     # These keywords count in other units, so they change with further settings and with the length of the run.
     changed = {*left, "epsilon_steps", *["temperature"] * ("learn_temperature" in left)}
-    changed.update(["target_interval"] * ("train_every" in left))
+    changed.update(["target_interval"] * ("train_every" in left or "polyak_steps" in left))
     changed.update(["hidden"] * bool(changed & {"policy_hidden", "value_hidden"}))
     keywords, expressed = {}, {"policy_hidden", "value_hidden", "learn_temperature", "backpropagation", *_OF_THE_SET_UP}
     for one in sb3_keywords_of(configuration["algorithm"]).values():

@@ -160,6 +160,8 @@ OF_RULES: dict[str, dict[str, Any]] = {
         "dueling": True,
         "td_loss": "squared",
         "target_interval": 7,
+        "tau": 0.375,
+        "polyak_steps": 2.0,
         "priority_exponent": 0.75,
         "importance_exponent": 0.625,
         "anneal_importance": True,
