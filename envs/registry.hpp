@@ -44,6 +44,7 @@ struct EnvironmentInfo {
   std::string images_choice = "whole";
   std::string mask_source = "none";
   std::string observation_parts = {};
+  std::vector<std::string> agent_names = {};
 
   ActionKind action_kind() const;
   // Floats of a step, of all agents.
@@ -57,6 +58,7 @@ struct EnvironmentInfo {
 struct PlayedEpisodes {
   std::vector<double> returns;
   std::vector<double> infos = {};  // [episodes][EnvironmentInfo::info_keys]
+  std::vector<double> agent_returns = {};  // [episodes][EnvironmentInfo::agents]
 };
 
 class EnvironmentWarnings;

@@ -77,6 +77,7 @@ SimulatorBackend simple_spread_backend() {
   backend.info.head_size = SimpleSpread::kActionCount;
   backend.info.discrete = true;
   backend.info.agents = kAgents;
+  backend.info.agent_names = {"agent_0", "agent_1", "agent_2"};
   backend.info.time_limit = SimpleSpread::kTimeLimit;
   backend.info.state_bytes = sizeof(World);
   backend.info.software = "prl";

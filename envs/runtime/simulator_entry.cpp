@@ -11,6 +11,7 @@
 
 #include "core/policies/policy_evaluation.hpp"
 #include "core/process/parallel_for.hpp"
+#include "envs/runtime/agent_return_counter.hpp"
 #include "envs/runtime/simulator_vector_env.hpp"
 #include "envs/runtime/simulator_workers.hpp"
 
@@ -117,8 +118,8 @@ class SimulatorEntry final : public EnvironmentEntry {
     EvaluationSimulators simulators = take_idle();
     if (simulators.empty()) simulators = start_simulators(std::min(episodes.count, kEvaluationBatch), *stop);
     const int keys = static_cast<int>(info.info_keys.size());
-    PlayedEpisodes played{std::vector<double>(area(episodes.count, 1)),
-                          std::vector<double>(area(episodes.count, keys))};
+    PlayedEpisodes played{std::vector<double>(area(episodes.count, 1)), std::vector<double>(area(episodes.count, keys)),
+                          std::vector<double>(area(episodes.count, info.agents))};
     const auto batches = deal_episodes(episodes, simulators);
     std::atomic<bool> failed{false};
     // A simulator plays the same episodes in the same order, whichever thread drives it.
@@ -127,10 +128,11 @@ class SimulatorEntry final : public EnvironmentEntry {
       for (const EpisodeRange range : batches[static_cast<std::size_t>(index)]) {
         if (failed.load()) return;
         SimulatorVectorEnv environments(simulator, setting, range.first, range.count);
-        const std::vector<double> part = play_episodes(environments, layout, parameters, range, seed, mode, *stop);
+        const int offset = range.first - episodes.first;
+        AgentReturnCounter counted(environments, layout, played.agent_returns.data() + area(offset, info.agents));
+        const std::vector<double> part = play_episodes(counted, layout, parameters, range, seed, mode, *stop);
         if (part.empty()) throw EnvironmentStopped();
         if (!limited && environments.reached_time_limit()) warn_of_cut_episode();
-        const int offset = range.first - episodes.first;
         std::ranges::copy(part, played.returns.begin() + offset);
         std::copy_n(simulator->arrays().infos, area(range.count, keys), played.infos.data() + area(offset, keys));
       }

@@ -47,6 +47,7 @@ class SimulatorVectorEnv {
   void step(const float* actions);
   const float* rewards() const { return arrays_.rewards; }
   const std::uint8_t* ends() const { return arrays_.ends; }
+  const float* observations() const { return arrays_.observations; }
   const float* final_observations() const { return arrays_.final_observations; }
   int finished() const { return finished_; }
   // Whether the imposed time limit has ended an episode.

@@ -10,14 +10,16 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
+    from prl.env_host.padding import PaddedAgents
     from prl.errors import Error
     from prl.policy import Policy, load_policy
     from prl.records import load_record
     from prl.training import advise, train
 
-__all__ = ["Error", "Policy", "advise", "load_policy", "load_record", "train"]
+__all__ = ["Error", "PaddedAgents", "Policy", "advise", "load_policy", "load_record", "train"]
 _MODULES = {
     "Error": "errors",
+    "PaddedAgents": "env_host.padding",
     "Policy": "policy",
     "advise": "training",
     "load_policy": "policy",

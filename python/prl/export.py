@@ -19,7 +19,15 @@ from prl.policy_file import PolicyFile, read_policy_file
 from prl.stored_module import StoredTensor, state_dict_of
 from prl.suite_path import prefer_users_modules
 
-_OTHER_FORMATS = (".pt", ".pth", ".pt2", ".onnx", ".npz", ".zip")
+# What writes the format that a suffix stands for.
+_OTHER_FORMATS = {
+    **dict.fromkeys((".onnx", ".ort"), "torch.onnx.export(policy.to_torch(), (observations,), FILE) with onnxscript"),
+    **dict.fromkeys((".pt", ".pth", ".ckpt", ".pkl"), "torch.save(policy.to_torch(), FILE), or torch.onnx.export"),
+    **dict.fromkeys((".jit", ".torchscript"), "torch.jit.trace(policy.to_torch(), observations).save(FILE)"),
+    ".pt2": "torch.export.save(torch.export.export(policy.to_torch(), (observations,)), FILE)",
+    **dict.fromkeys((".npz", ".npy"), "numpy.savez(FILE, **policy.to_torch().state_dict())"),
+    **dict.fromkeys((".zip", ".h5", ".keras", ".pb", ".tflite"), "policy.to_torch() for a module to convert"),
+}
 
 
 def _safetensors(tensors: Mapping[str, StoredTensor], metadata: Mapping[str, str]) -> bytes:
@@ -40,11 +48,6 @@ def _safetensors(tensors: Mapping[str, StoredTensor], metadata: Mapping[str, str
 
 def _export_module(file: PolicyFile, output: Path, metadata: dict[str, str]) -> None:
     """Writes the module's state dict and no other tensor, so that it loads strictly."""
-    if output.suffix in _OTHER_FORMATS:
-        raise Error(
-            f"prl export writes safetensors, and not {output.suffix}: name a .safetensors file, or convert "
-            "prl.load_policy(...).to_torch() with PyTorch"
-        )
     try:
         tensors = state_dict_of(file)
     except (KeyError, TypeError, AttributeError):
@@ -80,6 +83,11 @@ def main(words: list[str]) -> int:
     options = parser.parse_args(words)
     file = read_policy_file(options.policy)
     output = options.output or options.policy.with_suffix(".safetensors")
+    if writer := _OTHER_FORMATS.get(output.suffix.lower()):
+        raise Error(
+            f"prl export writes safetensors, and not {output.suffix}: name a .safetensors file, or in Python take "
+            f"policy = prl.load_policy(...) and call {writer}"
+        )
     check_output(output, [options.policy])
     metadata = {"format": "pt", "prl": json.dumps(file.header)}
     try:

@@ -9,6 +9,7 @@
 #include "algorithms/networks/network_setting.hpp"
 #include "runner/cli/add_option.hpp"
 #include "runner/cli/option_values.hpp"
+#include "runner/config/validation_parts.hpp"
 
 namespace prl {
 namespace {
@@ -106,7 +107,13 @@ void apply_rule_options(const GivenSettings& given, RunConfiguration& c) {
       throw UsageError(fmt::format("{} is no setting of {}: {}", option_name(name), c.algorithm(),
                                    suggestion(option_name(name), known, "see prl train --help-all")));
     }
-    assign(*field, value);
+    try {
+      assign(*field, value);
+    } catch (const UsageError& error) {
+      if (name != "activation" && name != "recurrent") throw;
+      const char* const module = name == "activation" ? "give a PyTorch module as --network, or " : "";
+      throw UsageError(fmt::format("{} (for other layers, {}{})", error.what(), module, kMeasureOwnTrainer));
+    }
   }
 }
 

@@ -6,6 +6,7 @@
 #include "core/policies/network_module.hpp"
 #include "runner/cli/return_decimals.hpp"
 #include "runner/config/module_tensors.hpp"
+#include "runner/io/run_record.hpp"
 #include "runner/loop/target_return.hpp"
 
 namespace prl {
@@ -87,6 +88,14 @@ std::string info_text(const Evaluation& evaluation) {
   return text;
 }
 
+void print_agent_returns(const EnvironmentInfo& info, const Evaluation& evaluation) {
+  const Json returns = agent_returns_json(info, evaluation);
+  if (returns.empty()) return;
+  std::vector<std::string> agents;
+  for (const auto& [name, mean] : returns.items()) agents.push_back(name + " " + return_figure(mean.get<double>()));
+  fmt::print("  agents      {} ({} evaluation episodes)\n", fmt::join(agents, ", "), evaluation.returns.size());
+}
+
 std::string command_text(const std::vector<std::string>& arguments) {
   std::string text = "prl";
   for (const std::string& argument : arguments) text.append(" ").append(shell_word(argument));
@@ -105,6 +114,7 @@ void print_summary(const RunConfiguration& configuration, const TrainingResult& 
   const std::string constants = c.network.module != nullptr ? names_of_constants(c.network.module->description()) : "";
   if (!constants.empty()) fmt::print("  constant    {}\n", constants);
   fmt::print("  return      {}\n", return_text(result));
+  if (result.agent_evaluation) print_agent_returns(environment_of(c).info(), *result.agent_evaluation);
   if (const auto& target = c.evaluation.stop_at_return) {
     fmt::print("  target      {} {}\n", *target, target_text(c, result));
   }

@@ -24,4 +24,7 @@ void print_files(const std::vector<std::filesystem::path>& files);
 // The text ", KEY MEAN" for each key of --log-info.
 std::string info_text(const Evaluation& evaluation);
 
+// Prints a line with each agent's return, or nothing for a single agent.
+void print_agent_returns(const EnvironmentInfo& info, const Evaluation& evaluation);
+
 }  // namespace prl

@@ -15,6 +15,7 @@
 #include "parallel/transport/usable_cores.hpp"
 #include "runner/cli/auto_workers.hpp"
 #include "runner/cli/environment_options.hpp"
+#include "runner/cli/fit_advice.hpp"
 #include "runner/cli/network_options.hpp"
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
@@ -118,7 +119,7 @@ void add_output_options(CLI::App& command, TrainOptions& o) {
             "threads that share an evaluation's episodes [those of the training]")
       ->default_str("");
   add_value(command, "--stop-at-return", evaluation.stop_at_return, "X",
-            "end the run once five evaluations in a row have reached X");
+            "end the run once five evaluations in a row have reached X; none drops a resumed run's target");
   add_value(command, "--solved-return", o.base.solved_return, "X",
             "record when the first training episode had a return above X");
   add_action_option(command, "--evaluation-action", evaluation.action);
@@ -152,8 +153,8 @@ void require_images(const std::string& algorithm, const std::string& environment
   if (descriptor_of(default_setting(algorithm)).capabilities.images) return;
   throw UsageError(
       fmt::format("{} gives images, and {} has no convolutional network: give --algorithm ppo, a2c, vtrace or "
-                  "dqn, or flatten them with --images none or FlattenObservation",
-                  environment, algorithm));
+                  "dqn, or flatten them with --images none or FlattenObservation, or {}",
+                  environment, algorithm, kMeasureOwnTrainer));
 }
 
 // So that the record says what computed the gradients.
@@ -316,7 +317,7 @@ RunConfiguration configure(const TrainOptions& typed) {
   RunConfiguration c = options.base;
   const auto names = rule_names();
   if (std::find(names.begin(), names.end(), options.algorithm) == names.end()) {
-    throw UsageError(unknown_name("--algorithm", options.algorithm, algorithm_names()));
+    throw UsageError(unknown_algorithm(options.algorithm));
   }
   if (c.preset == "sb3-defaults" && typed.base.preset.empty() && !find_sb3_keyword(options.algorithm, "policy")) {
     throw UsageError(fmt::format("--policy takes the defaults of Stable-Baselines3, which has no {}: omit it, or give a --preset",
@@ -377,6 +378,9 @@ RunConfiguration configure(const TrainOptions& typed) {
   fit_network(c);
   take_module(options, c);
   warn_of_unused_layers(options, c);
+  warn_of_unused_inputs(typed, info, c);
+  c.evaluation.of_agents = info.agents > 1 && is_python_environment(c.environment) &&
+                           c.evaluation.every_rounds == 0 && !options.written.contains("--final-episodes");
   // Each further thread would need its own interpreter for a PyTorch module, or its own buffers on the GPU.
   const bool own_cpu_policy = c.network.module == nullptr && (!info.image || c.network.device == Device::kCpu);
   c.evaluation.shared = own_cpu_policy && !options.given.contains("--evaluation-threads");

@@ -73,6 +73,7 @@ struct EvaluationSetting {
   EvaluationAction action = EvaluationAction::kMean;
   std::optional<double> stop_at_return = {};  // the run ends once it is held
   bool shared = false;                        // the workers' cores decide the number of threads
+  bool of_agents = false;  // a run without evaluations ends with a short one for each agent's return
 };
 
 // Where and how often a run is kept, from where it goes on and where it stops. Does not change the run, but for what it

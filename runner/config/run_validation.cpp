@@ -38,7 +38,7 @@ void validate_counts(const RunConfiguration& c) {
           "--evaluate-every");
   require(
       !c.evaluation.stop_at_return || (c.evaluation.every_rounds > 0 && std::isfinite(*c.evaluation.stop_at_return)),
-      "--stop-at-return needs a finite number, and evaluations: give --evaluate-every");
+      "--stop-at-return needs a finite number or none, and evaluations: give --evaluate-every");
   require(c.evaluation.final_episodes >= 0, "--final-episodes is negative: give 0 (none) or more");
   require(!c.solved_return || std::isfinite(*c.solved_return),
           fmt::format("--solved-return is {}: give a number", c.solved_return.value_or(0.0)));
@@ -92,14 +92,15 @@ void validate_schedule(const RunConfiguration& c, const ModeDescriptor& mode, co
 void validate_actions(const RunConfiguration& c, const ModeDescriptor& mode) {
   const Capabilities can = descriptor_of(c.rule).capabilities;
   require(c.network.agents == 0 || can.multi_agent,
-          fmt::format("{} is a multi-agent environment, and {} has one agent: give --algorithm ippo or mappo",
-                      c.environment, c.algorithm()));
+          fmt::format("{} is a multi-agent environment, and {} has one agent: give --algorithm ippo or mappo, or {}",
+                      c.environment, c.algorithm(), kMeasureOwnTrainer));
   require(!c.network.sde || can.why_not_sde.empty(), fmt::format("--sde with {}: {}", c.algorithm(), can.why_not_sde));
   require(!c.network.sde || !mode.collects_on_gpu,
           "--collect gpu has no state-dependent exploration: give --sde false");
   const std::string_view reason = why_not(c.algorithm(), c.network.action_kind);
-  require(reason.empty(), fmt::format("there is no {} on {}: {}; give an --env with such actions (see prl list)",
-                                      c.algorithm(), c.environment, reason));
+  require(reason.empty(), fmt::format("there is no {} on {}: {}; give --algorithm ppo, or an --env with such "
+                                      "actions (see prl list), or {}",
+                                      c.algorithm(), c.environment, reason, kMeasureOwnTrainer));
   require(c.evaluation.action != EvaluationAction::kEpsilonGreedy ||
               (c.network.action_kind == ActionKind::kDiscrete && c.network.agents == 0),
           "--evaluation-action epsilon-greedy is for the Discrete actions of one agent: give mean or sampled");

@@ -217,6 +217,14 @@ Json settings_json(RuleSetting rule, NetworkSpec network) {
   return json;
 }
 
+Json agent_returns_json(const EnvironmentInfo& info, const Evaluation& evaluation) {
+  Json json = Json::object();
+  for (std::size_t i = 0; i < evaluation.agent_returns.size(); ++i) {
+    json[i < info.agent_names.size() ? info.agent_names[i] : std::to_string(i)] = evaluation.agent_returns[i];
+  }
+  return json;
+}
+
 Json mode_options_json(RunConfiguration c) {
   Json json;
   for (const ModeField& field : mode_fields_of(c)) {
@@ -342,6 +350,10 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
                                 {"standard_error", result.final_evaluation->standard_error()},
                                 {"returns", result.final_evaluation->returns}};
     if (!result.final_evaluation->info.empty()) json["final_evaluation"]["info"] = result.final_evaluation->info;
+  }
+  if (const std::optional<Evaluation>& evaluation = result.agent_evaluation) {
+    json["agent_returns"] = agent_returns_json(environment_of(c).info(), *evaluation);
+    json["agent_returns_episodes"] = evaluation->returns.size();
   }
   json["parameters_digest"] = result.parameters_digest;
   json["oversubscribed"] = c.oversubscribed(machine);

@@ -40,4 +40,7 @@ Json record_header(const std::string& command, Json configuration, const Machine
 Json record_json(const std::string& command, const RunConfiguration& configuration, const Machine& machine,
                  const TrainingResult& result);
 
+// Each agent's mean return, by its name.
+Json agent_returns_json(const EnvironmentInfo& info, const Evaluation& evaluation);
+
 }  // namespace prl

@@ -55,6 +55,11 @@ std::optional<Evaluation> joined_evaluation(std::span<const PlayedEpisodes> part
   for (const PlayedEpisodes& part : parts) {
     if (part.returns.empty()) return std::nullopt;
     evaluation.returns.insert(evaluation.returns.end(), part.returns.begin(), part.returns.end());
+    const std::size_t agents = part.agent_returns.size() / part.returns.size();
+    evaluation.agent_returns.resize(agents);
+    for (std::size_t episode = 0; episode < part.returns.size(); ++episode) {
+      for (std::size_t i = 0; i < agents; ++i) evaluation.agent_returns[i] += part.agent_returns[episode * agents + i];
+    }
     for (std::size_t i = 0; i < part.infos.size(); ++i) {
       if (!std::isfinite(part.infos[i])) continue;
       sums[i % keys.size()] += part.infos[i];
@@ -64,7 +69,19 @@ std::optional<Evaluation> joined_evaluation(std::span<const PlayedEpisodes> part
   for (std::size_t key = 0; key < keys.size(); ++key) {
     if (counts[key] > 0) evaluation.info[keys[key]] = sums[key] / counts[key];
   }
+  for (double& sum : evaluation.agent_returns) sum /= static_cast<double>(evaluation.returns.size());
   return evaluation;
+}
+
+std::optional<Evaluation> evaluate_agents(RunConfiguration configuration, const NetworkLayout& layout,
+                                          const EnvironmentEntry& environment, std::span<const float> parameters,
+                                          const std::atomic<bool>& stop) {
+  // Each episode takes an instance, and a world may be too large for many more than the training had.
+  constexpr int kMostEpisodes = 10;
+  configuration.evaluation.final_episodes = std::min(configuration.environments, kMostEpisodes);
+  // Sampled actions have ended episodes in training, whereas the most likely ones may never end one.
+  configuration.evaluation.action = EvaluationAction::kSampled;
+  return evaluate_run(configuration, layout, environment, parameters, EvaluationPurpose::kFinal, stop);
 }
 
 double Evaluation::mean() const {

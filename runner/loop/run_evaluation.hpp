@@ -21,4 +21,9 @@ std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, co
 std::optional<Evaluation> joined_evaluation(std::span<const PlayedEpisodes> parts,
                                             const std::vector<std::string>& keys);
 
+// Plays a few episodes for each agent's return, in a run that has no other evaluation.
+std::optional<Evaluation> evaluate_agents(RunConfiguration configuration, const NetworkLayout& layout,
+                                          const EnvironmentEntry& environment, std::span<const float> parameters,
+                                          const std::atomic<bool>& stop);
+
 }  // namespace prl

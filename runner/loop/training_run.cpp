@@ -71,6 +71,7 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
     const LoopThreadsScope lending(&evaluation_threads);
     std::optional<Evaluation> evaluation = evaluate_run(c, layout, environment, parameters, purpose, stop);
     if (evaluation) evaluation->ended_at = unix_seconds();
+    if (evaluation && !evaluation->agent_returns.empty()) result.agent_evaluation = evaluation;
     if (evaluation && evaluated) evaluated(*evaluation, parameters);
     result.evaluate_seconds += monotonic_seconds() - begin;
     result.environment_failed = !evaluation && !stop.load();
@@ -113,6 +114,12 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
       rounds.pause();  // of a run that is cut short the workers would go on
       await_turn(Rounds::kFinished);
       if (c.evaluation.final_episodes > 0) result.final_evaluation = evaluate(EvaluationPurpose::kFinal);
+      if (c.evaluation.of_agents && c.evaluation.final_episodes == 0 && result.episodes > 0) {
+        const UntimedScope evaluating(TimePart::kEvaluation);
+        const double begin = monotonic_seconds();
+        result.agent_evaluation = evaluate_agents(c, layout, environment, rounds.parameters(), stop);
+        result.evaluate_seconds += monotonic_seconds() - begin;
+      }
     }
     // Asynchronous learners have gone on since the last round, and an environment may have failed on their actions.
     if (result.diverged_round == 0) keep_if_finite(rounds_done + 1);

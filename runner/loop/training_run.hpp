@@ -22,6 +22,7 @@ struct Evaluation {
   std::vector<double> returns;
   std::map<std::string, double> info = {};  // means over the episodes that had the key in their last step
   std::optional<double> ended_at = {};      // in Unix time; checkpoints do not keep it
+  std::vector<double> agent_returns = {};   // the mean of each agent of a world; checkpoints do not keep them
   double mean() const;
   double standard_error() const;  // of the mean; 0 for fewer than two episodes
 };
@@ -91,6 +92,7 @@ struct TrainingResult {
   TimedWindow window;  // checkpoints do not keep it
   std::vector<LagBoundCounts> lag_bound = {};  // by worker, over the counted rounds that had a bound
   std::vector<ThreadChange> thread_changes = {};
+  std::optional<Evaluation> agent_evaluation = {};  // the latest one that has each agent's return
 
   long counted_rounds() const { return curve.empty() ? static_cast<long>(rounds.size()) : curve.back().round; }
   RoundSeconds sum() const;

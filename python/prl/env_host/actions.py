@@ -12,6 +12,7 @@ from gymnasium import spaces
 from numpy.typing import NDArray
 
 from prl.env_host.errors import ContractError
+from prl.errors import MEASURE_OWN_TRAINER
 
 Reader = Callable[[NDArray[np.float32]], Any]
 _MOST_CHOICES = 4096
@@ -50,7 +51,7 @@ def head_of(space: Any) -> tuple[str, tuple[int, ...]]:
             return "multi", sum((counts for _, counts in heads), ())
     raise ContractError(
         f"the action space {space} is not supported: use Gymnasium's Discrete, Box, MultiDiscrete or MultiBinary, "
-        "or a Dict or Tuple of discrete ones"
+        f"or a Dict or Tuple of discrete ones; convert it in a gymnasium.ActionWrapper, or {MEASURE_OWN_TRAINER}"
     )
 
 

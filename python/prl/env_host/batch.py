@@ -15,7 +15,7 @@ from prl.env_host import inspection
 from prl.env_host.acting import StepAll
 from prl.env_host.actions import action_size, choices_of, head_of, reader_of
 from prl.env_host.description import Description
-from prl.env_host.errors import ContractError
+from prl.env_host.errors import WRAP, ContractError
 from prl.env_host.fields import Fields
 from prl.env_host.generator_watch import GeneratorWatch
 from prl.env_host.global_random import LateUseWatch, OnTrial, seeded_reset, warn_of_global_draws
@@ -29,14 +29,14 @@ from prl.env_host.variable_watch import VariableWatch
 from prl.env_host.world import World, scalar_reward
 
 LARGEST_SIZE, LARGEST_INT = inspection.LARGEST_SIZE, inspection.LARGEST_INT
-OLD_API = "that is the old Gym API, which Shimmy's GymV21CompatibilityV0 wrapper converts"
+OLD_API = f"that is the old Gym API, which Shimmy's GymV21CompatibilityV0 wrapper converts; or {WRAP}"
 
 
 def _step_error(result: Any) -> ContractError:
     wanted = "not the 5 values (observation, reward, terminated, truncated, info)"
     if not isinstance(result, (tuple, list)):
-        return ContractError(f"step() returned a {type(result).__name__}, {wanted}")
-    return ContractError(f"step() returned {len(result)} values, {wanted}{': ' + OLD_API if len(result) == 4 else ''}")
+        return ContractError(f"step() returned a {type(result).__name__}, {wanted}: {WRAP}")
+    return ContractError(f"step() returned {len(result)} values, {wanted}: {OLD_API if len(result) == 4 else WRAP}")
 
 
 class Batch:
@@ -95,6 +95,7 @@ class Batch:
             observation_size=first.agent_observation_size,
             action_space=first.agent_actions,
             agents=len(first.agents),
+            agent_names=tuple(map(str, first.agents)),
             parts=first.agent_fields.json(),
         )
 

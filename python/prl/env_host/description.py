@@ -32,6 +32,7 @@ class Description:
     parts: str = ""
     vectorised: bool = False
     reset_steps: bool = False
+    agent_names: tuple[str, ...] = ()
 
     def __str__(self) -> str:
         kind, head = head_of(self.action_space)
@@ -42,12 +43,13 @@ class Description:
             bounds = [-1.0, 1.0] * sum(head)
         further = [(int(each.channels_last), len(each.shape), *each.shape) for each in self.further_images]
         switches = map(int, (self.reset_steps, self.vectorised, self.nested))
+        names = "".join("\t" + " ".join(name.split()) for name in self.agent_names)
         lines = (
             (self.observation_size, self.time_limit, kind, *head, "agents", self.agents, *bounds),
             (int(self.truncates_anywhere), int(self.clip_rewards), *image),
             (f"Python {platform.python_version()}, Gymnasium {gymnasium.__version__}{self.software}",),
             (json_of(self.action_space),),
-            (self.mask_source, self.images_choice, *switches, *itertools.chain(*further)),
+            (self.mask_source, self.images_choice, *switches, *itertools.chain(*further), *filter(None, [names])),
             (self.parts,),
             *((warning,) for warning in self.warnings),
         )

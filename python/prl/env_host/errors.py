@@ -7,6 +7,10 @@ import os
 import sys
 import traceback
 
+from prl.errors import MEASURE_OWN_TRAINER
+
+WRAP = f"wrap it in a gymnasium.Env as examples/wrap_plain_class.py does, or {MEASURE_OWN_TRAINER}"
+
 
 class ContractError(Exception):
     """The environment does not follow Gymnasium's interface, or prl cannot train on it. The message says it all."""

@@ -126,7 +126,7 @@ class Fields:
             except ContractError as error:
                 if not path:
                     raise
-                raise ContractError(f"{error}; leave that entry out with --ignore-keys {key_of(path)}") from None
+                raise ContractError(f"{error}; or leave that entry out with --ignore-keys {key_of(path)}") from None
             self.parts.append(Part(path, leaf, image, begin, self.size))
         self._paths_of_space = [path for path, _ in leaves_of(space, ignored)]
         self.images = [part.image for part in self.parts if part.image]

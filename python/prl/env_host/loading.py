@@ -18,11 +18,13 @@ from typing import Any
 import gymnasium
 
 from prl.env_host import caller, pickled
-from prl.env_host.errors import ContractError
+from prl.env_host.errors import WRAP, ContractError
 from prl.env_host.vec_env import VecEnvAdapter, is_vec_env
-from prl.env_host.world import World
+from prl.env_host.world import TURN_BASED, World
 
 INDEX = "worker_index"
+# Other libraries' names for that number. Such a parameter gets it only if it has no default.
+_OTHER_INDICES = ("rank", "idx", "index", "i", "env_idx", "env_index", "env_rank", "worker_id")
 _UNKNOWN_ID = (gymnasium.error.UnregisteredEnv, gymnasium.error.DeprecatedEnv)
 
 
@@ -78,6 +80,8 @@ def find_callable(source: str) -> Callable[..., Any]:
     is_file = place.endswith(".py") or os.sep in place
     found: object = import_file(Path(place).expanduser().absolute()) if is_file else importlib.import_module(place)
     for part in name.split("."):
+        if part == "parallel_env" and not hasattr(found, part) and hasattr(found, "raw_env"):
+            raise ContractError(f"{place} has no '{name}', so its agents take turns, and {TURN_BASED}")
         if not hasattr(found, part):
             raise ContractError(f"{place} has no '{name}'")
         found = getattr(found, part)
@@ -113,7 +117,7 @@ def check_interface(environment: Any) -> None:
         )
     for member in ("reset", "step", "observation_space", "action_space"):
         if getattr(environment, member, None) is None:
-            raise ContractError(f"it is a {type(environment).__name__} without {member}: return a gymnasium.Env")
+            raise ContractError(f"it is a {type(environment).__name__} without {member}: {WRAP}")
     if any(
         type(space).__module__.startswith("gym.") for space in (environment.observation_space, environment.action_space)
     ):
@@ -121,6 +125,9 @@ def check_interface(environment: Any) -> None:
             "it is an environment of the old gym package: pip install shimmy, and return "
             "shimmy.GymV26CompatibilityV0(env=...), or GymV21CompatibilityV0 if step() returns 4 values"
         )
+    for member in ("observation_space", "action_space"):
+        if not isinstance(space := getattr(environment, member), gymnasium.Space):
+            raise ContractError(f"its {member} is a {type(space).__name__}, and no space of Gymnasium: {WRAP}")
 
 
 class Factory:
@@ -146,14 +153,29 @@ class Factory:
         any_name = any(each.kind == each.VAR_KEYWORD for each in self._parameters.values())
         return self.names(parameter) or (any_name and parameter not in self._given)
 
+    def _required(self) -> list[str]:
+        """The parameters that have no default, and that the user has not set."""
+        named = [one for one in self._parameters.values() if one.kind in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY)]
+        return [one.name for one in named if one.default is one.empty and one.name not in self._given]
+
     def call(self, index: int, **own: Any) -> Any:
         if self.names(INDEX):
             own[INDEX] = index
+        own.update({name: index for name in self._required() if name in _OTHER_INDICES})
         if "num_envs" in own and self.names("seed") and self._parameters["seed"].default is inspect.Parameter.empty:
             own.setdefault("seed", 0)
         # Parsed for each environment, since one may change a list or a dictionary that it is given.
         keywords = own | keywords_of(self._arguments) | pickled.arguments()
-        environment = _knowing_callers_ids(lambda: self._construct(**keywords))
+        try:
+            environment = _knowing_callers_ids(lambda: self._construct(**keywords))
+        except TypeError as error:
+            missing = [f"--env-arg {name}=VALUE" for name in self._required() if name not in keywords]
+            if not missing:
+                raise
+            raise ContractError(
+                f"{error}: give {' '.join(missing)}, or name a function that supplies the arguments; "
+                f"a parameter {INDEX} gets the number of its instance"
+            ) from None
         # The make_env of CleanRL and of Stable-Baselines3 returns a function that makes the environment.
         if isinstance(environment, type) or (callable(environment) and not hasattr(environment, "step")):
             environment = _knowing_callers_ids(environment)

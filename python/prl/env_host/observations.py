@@ -15,6 +15,7 @@ from numpy.typing import NDArray
 from prl.env_host.errors import ContractError
 from prl.env_host.precision import PrecisionWatch
 from prl.env_host.tensors import host_array
+from prl.errors import MEASURE_OWN_TRAINER
 
 Writer = Callable[[Any], None]
 
@@ -24,7 +25,8 @@ def flat_size(space: Any) -> int:
         return int(spaces.flatdim(space))
     except (ValueError, NotImplementedError):
         raise ContractError(
-            f"the observation space {space} is not supported: Gymnasium cannot flatten it to a fixed size"
+            f"the observation space {space} is not supported: Gymnasium cannot flatten it to a fixed size; "
+            f"convert it in a gymnasium.ObservationWrapper, or {MEASURE_OWN_TRAINER}"
         ) from None
 
 

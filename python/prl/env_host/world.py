@@ -9,6 +9,7 @@ import numpy as np
 from gymnasium import spaces
 from numpy.typing import NDArray
 
+from prl.env_host import padding
 from prl.env_host.actions import action_size, head_of, reader_of
 from prl.env_host.errors import ContractError
 from prl.env_host.fields import Fields
@@ -16,9 +17,11 @@ from prl.env_host.infos import AgentInfos
 from prl.env_host.observations import flat_size
 from prl.env_host.shared_batch import TERMINATED, TRUNCATED
 from prl.env_host.warn import Kind, warn
+from prl.errors import MEASURE_OWN_TRAINER
 
 REWARD, END, ACTIVE = -3, -2, -1
-MASK = "action_mask"
+MASK = padding.MASK
+TURN_BASED = f"prl does not train turn-based games: {MEASURE_OWN_TRAINER}"
 
 
 def scalar_reward(reward: Any) -> float:
@@ -28,25 +31,26 @@ def scalar_reward(reward: Any) -> float:
     return float(array.item())
 
 
-def _without_mask(parts: Mapping[str, Any]) -> dict[str, Any]:
-    return {key: part for key, part in parts.items() if key != MASK}
-
-
 class World:
     """All agents as one environment. Masks come from an observation's `action_mask`, or else from the agent's info."""
 
     def __init__(self, environment: Any, rescale: bool = False, order: Sequence[Any] = ()) -> None:
         if hasattr(environment, "agent_iter"):
-            raise ContractError("it is a turn-based PettingZoo environment: return its parallel_env")
-        self.unwrapped = self._environment = environment
+            if getattr(environment, "metadata", {}).get("is_parallelizable"):
+                raise ContractError("it is a turn-based PettingZoo environment: return its parallel_env")
+            raise ContractError(f"its agents take turns, and {TURN_BASED}")
+        self.unwrapped = environment
         self.agents = list(environment.possible_agents)
         if not self.agents:
             raise ContractError("it has no possible_agents")
-        observed, self.agent_actions = (self._common(name) for name in ("observation_space", "action_space"))
+        if padding.has_unequal_spaces(environment):
+            environment = padding.PaddedAgents(environment, rescale)
+        self._environment = environment
+        observed = environment.observation_space(self.agents[0])
+        self.agent_actions = environment.action_space(self.agents[0])
         head_of(self.agent_actions)  # refuses a space that has no size
         self._mask_in_observation = isinstance(observed, spaces.Dict) and MASK in observed.spaces
-        if self._mask_in_observation:
-            observed = spaces.Dict(_without_mask(observed.spaces))
+        observed = padding.without_mask(observed)
         self.agent_observation_size = size = flat_size(observed)
         self.agent_fields = Fields(None, observed, "none", (), order)
         choices = int(self.agent_actions.n) if isinstance(self.agent_actions, spaces.Discrete) else 0
@@ -61,16 +65,6 @@ class World:
         self._active: list[int] = []
         self._done: set[Any] = set()  # agents that have ended and are still listed
         self._last_infos: dict[Any, Any] = {}
-
-    def _common(self, name: str) -> Any:
-        first, *others = (getattr(self._environment, name)(agent) for agent in self.agents)
-        for agent, space in zip(self.agents[1:], others):
-            if space != first:
-                raise ContractError(
-                    f"agents share a policy and need equal spaces, but the {name} of {self.agents[0]!r} is "
-                    + " ".join(f"{first} and that of {agent!r} is {space}".split())
-                )
-        return first
 
     def truncated_an_agent(self) -> bool:
         """Whether the last step truncated an agent. The world's own flag says only that no agent is left."""
@@ -129,6 +123,8 @@ class World:
     def _reward_of_others(self, rewards: Mapping[Any, Any], acted: list[int]) -> float:
         others = [agent for i, agent in enumerate(self.agents) if i not in acted and agent in rewards]
         paid = {agent: reward for agent in others if (reward := scalar_reward(rewards[agent]))}
+        for agent, reward in paid.items():
+            self._slots[self.agents.index(agent), REWARD] = reward  # only evaluations read it
         if paid:
             warn(
                 Kind.DEAD_AGENT_REWARD,
@@ -158,5 +154,8 @@ class World:
         if mask.shape != self._masks[i].shape:
             raise ContractError(f"{name} has shape {mask.shape}: it needs one entry for each Discrete action")
         if not mask.any():
-            raise ContractError(f"{name} masks every action: an agent that is in the world needs one")
+            raise ContractError(
+                f"{name} masks every action: an agent that is in the world needs one; if it waits for its turn, "
+                + TURN_BASED
+            )
         self._masks[i] = mask != 0

@@ -45,8 +45,8 @@ def test_python_worlds_learn_the_same_in_parallel(tmp_path):
 @pytest.mark.parametrize(
     ("options", "cause"),
     [
-        (f"--algorithm mappo {LEAVERS} --env-arg fault=actions", "action_space"),
-        (f"--algorithm mappo {LEAVERS} --env-arg fault=observations", "observation_space"),
+        (f"--algorithm mappo {LEAVERS} --env-arg fault=actions", "action mask"),
+        (f"--algorithm mappo {LEAVERS} --env-arg fault=observations", "has shape"),
         (f"--algorithm mappo {LEAVERS} --env-arg fault=masked", "every action"),
         ("--algorithm mappo --env py:mpe2.simple_spread_v4:env", "parallel_env"),
         ("--algorithm ppo --env simple_spread_v4", "mappo"),

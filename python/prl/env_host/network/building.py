@@ -15,6 +15,7 @@ import torch
 from prl.env_host.errors import ContractError
 from prl.env_host.loading import find_callable, parse_value
 from prl.env_host.network.spaces import Header, action_space_of, observation_space_of
+from prl.errors import MEASURE_OWN_TRAINER
 
 
 def _seed_generators(seed: int) -> None:
@@ -75,7 +76,9 @@ def make_module(name: str, arguments: Sequence[str], header: Header) -> torch.nn
         raise ContractError(f"it returned a {type(module).__name__}: return a torch.nn.Module")
     for path, layer in module.named_modules():
         if reason := _why_not(layer):
-            raise ContractError(f"its layer {path or 'itself'} ({type(layer).__name__}) {reason}")
+            raise ContractError(
+                f"its layer {path or 'itself'} ({type(layer).__name__}) {reason}; or {MEASURE_OWN_TRAINER}"
+            )
     for path, parameter in module.named_parameters():
         if parameter.requires_grad and parameter.dtype != torch.float32:
             raise ContractError(f"its parameter {path} is {parameter.dtype}, and prl trains torch.float32: convert it")

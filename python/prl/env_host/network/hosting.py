@@ -24,6 +24,7 @@ from prl.env_host.network.state import State, checksums
 from prl.env_host.network.trials import Trials
 from prl.env_host.network.twin import twin_for
 from prl.env_host.own_imports import users_modules
+from prl.errors import MEASURE_OWN_TRAINER
 
 _LARGEST_EVALUATION_BLOCK = 16
 _TRIAL_NOISE = 0.02
@@ -111,9 +112,10 @@ def _describe(
         if twin and (fault := twin(known)):
             raise ContractError(fault)
     except ContractError as error:
+        cause, newline, traceback = str(error).partition("\n")
         if not request.get("lenient"):
-            raise
-        warnings = [str(error).partition("\n")[0]]
+            raise ContractError(f"{cause}; to keep it as it is, {MEASURE_OWN_TRAINER}{newline}{traceback}") from None
+        warnings = [cause]
     warnings += trials.warnings_of_probabilities() + warnings_of_unreached(instance.unreached)
     balanced = trials.balanced_block(state)
     acting_block = trials.exact_block(balanced, request["environments"]) if request["exact"] else 0
