@@ -30,6 +30,11 @@ class Policy(network.Network):
         self._env = env
         self._observation_space = getattr(env, "observation_space", None)
         if env is not None and hasattr(env, "possible_agents"):
+            from prl.env_host.padding import has_unequal_spaces
+
+            is_padded = any(part["path"] == ["agent"] for part in header.get("observation_parts", ()))
+            if is_padded and has_unequal_spaces(env):
+                raise Error("the agents' spaces were padded in training: give and step prl.PaddedAgents(env)")
             self._observation_space = env.observation_space(env.possible_agents[0])
         self._action_keys = header.get("action_space", {}).get("keys")
         self._rng = np.random.default_rng()

@@ -160,6 +160,7 @@ Json evaluation_json(const EvaluateOptions& options, const EvaluationTask& task,
           {"seed", options.seed},
           {"action", action_name(options, task)},
           {"info", evaluation.info},
+          {"agent_returns", agent_returns_json(task.environment->info(), evaluation)},
           {"mean", evaluation.mean()},
           {"standard_error", evaluation.standard_error()},
           {"returns", evaluation.returns},
@@ -181,6 +182,7 @@ Json comparison_json(const EvaluateOptions& options, const std::vector<Evaluatio
                                 {"environment", std::string(tasks[i].environment->info().name)},
                                 {"action", action_name(options, tasks[i])},
                                 {"info", evaluations[i].info},
+                                {"agent_returns", agent_returns_json(tasks[i].environment->info(), evaluations[i])},
                                 {"mean", evaluations[i].mean()},
                                 {"standard_error", evaluations[i].standard_error()},
                                 {"returns", evaluations[i].returns}});
@@ -216,6 +218,7 @@ int run_evaluate(const EvaluateOptions& options) {
     fmt::print("{}{}: mean return {:.{}f} over {} episodes, standard error {:.{}f}{}\n",
                several ? options.policies[i].string() + " " : "", tasks[i].environment->info().name, own.mean(),
                decimals, own.returns.size(), own.standard_error(), decimals, info_text(own));
+    print_agent_returns(tasks[i].environment->info(), own);
   }
   if (!options.record.empty()) {
     const Json record = several ? comparison_json(options, tasks, evaluations, seconds)
