@@ -45,6 +45,7 @@ struct EnvironmentInfo {
   std::string mask_source = "none";
   std::string observation_parts = {};
   int table_states = 0;  // if it was opened for a table, the observation is the index of one of so many states
+  std::vector<std::string> agent_names = {};
 
   ActionKind action_kind() const;
   // Floats of a step, of all agents.
@@ -58,6 +59,7 @@ struct EnvironmentInfo {
 struct PlayedEpisodes {
   std::vector<double> returns;
   std::vector<double> infos = {};  // [episodes][EnvironmentInfo::info_keys]
+  std::vector<double> agent_returns = {};  // [episodes][EnvironmentInfo::agents]
 };
 
 class EnvironmentWarnings;

@@ -45,4 +45,7 @@ Json target_json(double target, const CurvePoint* held);
 
 Json final_evaluation_json(const Evaluation& evaluation, EvaluationAction action);
 
+// Each agent's mean return, by its name.
+Json agent_returns_json(const EnvironmentInfo& info, const Evaluation& evaluation);
+
 }  // namespace prl
