@@ -62,6 +62,7 @@ ROWS_OF_PROGRAM = {
         "vtrace/round/threads_pipelined/workers:2",
         "vtrace/round/processes_free/workers:2",
         "sarsa/round/threads_agents_shared/workers:2",
+        "sarsa/round/processes_agents_server/workers:2",
         "sarsa/round/threads_rollouts/workers:2",
         "q-learning/round/threads_model_partition/workers:2",
         "q-learning/round/threads_model_experience/workers:2",

@@ -42,6 +42,7 @@ _PHASES = {
     "rest": "#cc79a7",
 }
 _MOST_POINTS = 200
+_ERROR = "largest error against Q*"
 # Start and length of each span in milliseconds, by thread and activity.
 Timeline = dict[str, dict[str, list[tuple[float, float]]]]
 # File names are text, whatever dollar signs they hold.
@@ -52,6 +53,8 @@ def learning_curve(record: Record, axis: str) -> tuple[list[float], list[float],
     """The positions and returns of a curve, and their kind: evaluations, or else means of training episodes."""
     if points := [point for point in record["curve"] if point.get("evaluation_return") is not None]:
         return [point[axis] for point in points], [point["evaluation_return"] for point in points], "evaluation"
+    if "optimum" in record:  # a table on a built-in task plays no episodes unless it has a target return
+        return [point[axis] for point in record["curve"]], [point["error"] for point in record["curve"]], _ERROR
     points = [point for point in record["curve"] if point["training_episodes"]]
     width = len(points) // _MOST_POINTS + 1
     groups = [points[first : first + width] for first in range(0, len(points), width)]
@@ -70,11 +73,16 @@ def _draw_curves(axes: Axes, records: Mapping[Path, Record], axis: str, each_see
         try:
             at, returns, kind = learning_curve(record, axis)
         except (KeyError, TypeError):
-            raise Error(f"{path} has no returns: give records of prl train with a network") from None
+            raise Error(f"{path} has no returns: give records of prl train") from None
+        if not at and kind == _ERROR:
+            raise Error(f"{path} has no evaluation: train longer, or give a smaller --look-every")
         if not at:
             raise Error(f"no episode ended in {path}: train longer, or give --evaluate-every")
         curves[path] = at, returns
         kinds[path] = kind
+    quantity = _ERROR if _ERROR in kinds.values() else "return"
+    if quantity == _ERROR and len(set(kinds.values())) > 1:
+        raise Error("some records have returns, and others only a table's error against Q*: plot them separately")
     groups = [[path] for path in records] if each_seed else seed_groups(records, kinds)
     for index, paths in enumerate(groups):
         dashes = ("-", "--", ":")[index // len(COLOURS) % 3]
@@ -85,7 +93,7 @@ def _draw_curves(axes: Axes, records: Mapping[Path, Record], axis: str, each_see
             labels.append(f"{first} ({kinds[first]})")
         else:
             labels.append(f"{label_of(records[first], list(records.values()))} ({kinds[first]}, {shown})")
-    axes.set(xlabel="environment steps" if axis == "steps" else "training seconds", ylabel="return")
+    axes.set(xlabel="environment steps" if axis == "steps" else "training seconds", ylabel=quantity)
     axes.grid(color=_ACTIVITIES["wait"])
     if len(groups) < len(records):
         axes.legend(lines, labels, frameon=False, loc="lower left", bbox_to_anchor=(0, 1), fontsize="small")

@@ -120,6 +120,11 @@ bool extends_solved_run(const Json& header, const Json& mode, const Options& typ
     return typed.contains(option) ? std::strtol(plain_count(typed.at(option)).c_str(), nullptr, 10) : 0L;
   };
   const Json& settings = header.at("settings");
+  // A table that does not learn from rollouts has no rounds, and counts its evaluations itself.
+  if (!settings.contains("/steps_per_round")) {
+    const bool holds_target = header.at("measured").value("evaluations_at_target", 0) >= kEvaluationsInARow;
+    return holds_target && typed_count("--steps") > mode.at("steps").get<long>();
+  }
   const auto steps = settings.at("/steps").get<long>();
   RunConfiguration saved;
   saved.rounds = steps / std::max(1L, settings.value("/steps_per_round", 1L));
