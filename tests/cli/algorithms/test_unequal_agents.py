@@ -4,6 +4,7 @@ import numpy as np
 import pytest
 from brought_envs import Rivals
 from program import ROOT, read_json, run, train
+from record_schema import faults_of
 
 import prl
 
@@ -41,6 +42,7 @@ def test_a_run_without_evaluations_reports_each_agent(tmp_path):
     outcome = run(f"train --algorithm ippo {RIVALS} --rounds 1 --record r.json".split(), tmp_path)
     returns = read_json(tmp_path / "r.json")["agent_returns"]
     assert returns["left"] == -returns["right"] > 1
+    assert faults_of(read_json(tmp_path / "r.json"), "train") == []
     assert "left " in outcome.output and "right -" in outcome.output
     assert "agent_returns" not in train(tmp_path, f"--algorithm ippo {RIVALS} --rounds 1 --final-episodes 0")
 
