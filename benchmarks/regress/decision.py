@@ -24,7 +24,7 @@ The second batch is measured anew, for the suspects of the first alone, and corr
 independent of why they became suspects, so a benchmark whose true slowdown is the threshold itself turns red with a
 chance of at most alpha / m * alpha / s, and any of them with at most alpha^2 = 0.25 %. What is truly as fast as
 before would have to scatter by the threshold on top. The price is power where the slowdown is near the threshold:
-power.py measures it.
+power.py measures it. The two batches of long repetitions (batches.py) add the same chance again.
 
 A batch that a busy machine disturbs from its beginning to its end can be biased as a whole; that is what the second
 batch is for, and why the table says how busy the machine was.

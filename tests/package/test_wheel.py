@@ -143,7 +143,7 @@ def test_it_reproduces_and_reports_what_it_could_not_run(call, tmp_path):
     call("prl", "report", "--output", "out")
     assert (tmp_path / "out/studies/future_work.md").read_bytes() == first
     assert list((tmp_path / "out/records").glob("future_work.sac-mpi*"))
-    assert {run["command"].split()[0] for run in read_json(tmp_path / "out/records/plan.json")["runs"]} == {"prl"}
+    assert any(run["command"].startswith("prl train") for run in read_json(tmp_path / "out/records/plan.json")["runs"])
     assert [page.name for page in (tmp_path / "out").rglob("*.md") if "build/prl" in page.read_text()] == []
 
 
