@@ -260,6 +260,9 @@ def _strong_scaling_bound(subject: Record, baseline: Record) -> float:
     saves_updates = updates_per_step(subject) * SAME_WORK < updates_per_step(baseline)
     if saves_updates or not _divides_serial_work(subject, baseline):
         return math.nan
+    # Shards change the sizes of the matrix products, which can make even one thread faster.
+    if _threads(subject) == 1 and subject["configuration"].get("shards") != baseline["configuration"].get("shards"):
+        return math.nan
     return _worker_bound(subject, baseline)
 
 

@@ -9,9 +9,12 @@ from typing import Any
 from experiments.criteria.quantities import hosts_of
 from plots.estimates.pairing import split_pairs
 from plots.records import Record
+from prl.measuring.decisions import PRECISION
 from prl.records import COMMAND
 from prl.statistics import Estimate
 
+# A single pair of timings has no interval. Such pairs scatter by about 15 %, so this is nearly three deviations.
+_SINGLE_PAIR_TOLERANCE = 1.5
 # Workers and the learner read their clocks at slightly different moments.
 _WINDOW_TOLERANCE = 1.02
 _WINDOW_TOLERANCE_SECONDS = 1e-3
@@ -23,11 +26,14 @@ OUT_OF_TURN = "its runs did not take turns with the baseline's"
 
 
 def bound_faults(estimate: Estimate, bound: Estimate) -> list[str]:
-    """Flags an estimate above its physical bound. For a measured bound, the upper end of its interval is used."""
+    """Flags an estimate that exceeds its physical bound by more than noise explains.
+
+    A true value can equal its bound, as a control's does. For a measured bound, the upper end of its interval is used.
+    """
     highest = bound.value if math.isnan(bound.high) else bound.high
-    if estimate.n == 1 and estimate.value > highest:
+    if estimate.n == 1 and estimate.value > highest * _SINGLE_PAIR_TOLERANCE:
         return [f"its only measurement lies above its physical bound of {bound.value:.3g}"]
-    if estimate.low > highest:
+    if estimate.low > highest * (1 + PRECISION):
         return [f"its interval lies above its physical bound of {bound.value:.3g}"]
     return []
 
