@@ -237,7 +237,9 @@ def write_report(
 
 def open_claims(records: Path) -> dict[str, list[str]]:
     """By claim with a close verdict, the configurations of which further runs might change it."""
-    return {claim.id: sorted(claim.verdict.open_cells) for claim in gather(records).claims if claim.verdict.open_cells}
+    material = gather(records)
+    claims = [claim for claim in material.claims if material.experiments[claim.id].parameters.get("further_runs", True)]
+    return {claim.id: sorted(claim.verdict.open_cells) for claim in claims if claim.verdict.open_cells}
 
 
 def _run(options: argparse.Namespace) -> str:

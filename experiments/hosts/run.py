@@ -38,6 +38,7 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("--bandwidth", type=parse_bandwidth, default=0.0, help="100mbit, 1gbit, unlimited (default)")
     parser.add_argument("--delay", type=parse_delay, default=0.0, help="one way: 100us, 1ms (default: 0)")
     parser.add_argument("--workers", type=int, default=2, help="ranks, half of them on either host (default: 2)")
+    parser.add_argument("--ranks", type=int, help="all ranks, if an asynchronous learner needs its own (default: --workers)")
     parser.add_argument("--prl", type=Path, default=ROOT / "build" / "prl", help="the runner (default: build/prl)")
     parser.add_argument("--timeout", type=float, default=120.0, help="seconds after which a job is ended (default: 120)")
     parser.add_argument("--record", type=Path, required=True, help="the JSON document to write")
@@ -97,7 +98,7 @@ def run_inside(options: argparse.Namespace, link: Link) -> int:
             arguments = ["train", "--workers", str(options.workers), *options.of_training]
             arguments += ["--progress", "none", "--record", str(own)]
             bytes_before = sent_bytes()
-            status = run_on(host_b, str(folder), options.prl, options.workers, arguments, options.timeout)
+            status = run_on(host_b, str(folder), options.prl, options.ranks or options.workers, arguments, options.timeout)
             link_sent_bytes = sent_bytes() - bytes_before
         if status != 0:
             return status
@@ -146,8 +147,9 @@ def main(arguments: list[str]) -> int:
     options = parse_arguments(arguments)
     if not has_folder(MODULE, options.record):
         return 2
-    if options.workers < 2:
-        print(f"{MODULE}: --workers is {options.workers}: give at least 2, a rank for either host", file=sys.stderr)
+    option, ranks = ("--workers", options.workers) if options.ranks is None else ("--ranks", options.ranks)
+    if ranks < 2:
+        print(f"{MODULE}: {option} is {ranks}: give at least 2, a rank for either host", file=sys.stderr)
         return 2
     link = Link(options.bandwidth, options.delay)
     return isolated_run(MODULE, arguments, link, lambda: run_inside(options, link), options.prl)

@@ -58,7 +58,7 @@ def reason_cell(claim: Judged) -> str:
     """The verdict's reason in one sentence. Why a claim was not run can be long, so only its evidence says that."""
     reason = claim.verdict.reason
     if claim.verdict.kind is Kind.NOT_RUN:
-        return NOTHING
+        return claim.note or NOTHING
     return (claim.note or _usual_reason(claim)) if reason in ("", EMULATED) else _sentence(reason)
 
 

@@ -4,18 +4,25 @@ from __future__ import annotations
 
 import math
 from dataclasses import replace
+from functools import partial
 
 from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
 from plots.estimates.estimates import Estimates
 from plots.records import Record, RecordSet
-from plots.verdicts import Kind, Verdict, by_parts, judge_below, not_run, resting_on
+from plots.verdicts import Kind, Verdict, all_of, any_of, by_parts, judge_above, judge_below, not_run, resting_on
 from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
 from plots.verdicts.rules import NO_PAIRS, Rules, beside
 
 _AS_IS = REGIME_NAMES["as_is"]
 _WITH_WAITING = "communication.overhead_seconds_ratio"
 _ASYNCHRONOUS = "ranks-free"
+_SLOW_LINK = "two hosts, 100 Mb/s"
+# What each comparison over that link measures, and the side of the threshold on which a remedy helps.
+_OVER_SLOW_LINK = {
+    "link_speedup": ("steps/s", judge_above),
+    "link_overhead_ratio": ("seconds of transfers and waiting", judge_below),
+}
 _NO_AGREEMENT = "asynchrony is not shown to save time, or to cost time, both with and without waiting counted"
 
 
@@ -48,7 +55,8 @@ def _if_waiting_agrees(transfer: Verdict, with_waiting: Verdict) -> Verdict:
     return resting_on(verdict, [transfer, with_waiting])
 
 
-def judge_claim(experiment: Experiment, documents: Documents, records: RecordSet, comparison: str) -> Judged:
+def _by_both_remedies(experiment: Experiment, documents: Documents, records: RecordSet, comparison: str) -> Judged:
+    """The earlier criteria, which demand both remedies and time asynchrony in shared memory."""
     rules = Rules(records, "communication")
     parameters = experiment.parameters
     if parameters.get("with_waiting"):
@@ -72,3 +80,33 @@ def judge_claim(experiment: Experiment, documents: Documents, records: RecordSet
     judged = conclude(experiment, documents, verdict, [*deciding, *map(beside, others)])
     is_unexplained = is_unsettled and verdict == Verdict(Kind.INCONCLUSIVE)
     return replace(judged, note=f"{_NO_AGREEMENT.capitalize()}.") if is_unexplained else judged
+
+
+def _remedies(experiment: Experiment, records: RecordSet) -> dict[str, Evidence]:
+    rules = Rules(records, "communication")
+    remedies = {}
+    if experiment.parameters.get("link"):
+        remedies["compression"] = _over_link(experiment, records)
+    for remedy in experiment.parameters["remedies"]:
+        quantity, judge = _OVER_SLOW_LINK[remedy["comparison"]]
+        what = f"{quantity} with {remedy['name']} / without"
+        cells = [remedy["cell"], remedy["against"]]
+        helps = rules.why_not_timed(cells) or partial(judge, line=experiment.parameters["line"])
+        comparison = f"communication.{remedy['comparison']}"
+        remedies[remedy["name"]] = rules.evidence(_SLOW_LINK, what, comparison, cells, helps)
+    return remedies
+
+
+def judge_claim(experiment: Experiment, documents: Documents, records: RecordSet, comparison: str) -> Judged:
+    """Judges each remedy apart, and one that helps confirms the claim. The rows of `comparison` stand beside them."""
+    earlier = _by_both_remedies(experiment, documents, records, comparison)
+    if not experiment.parameters.get("remedies"):
+        return earlier
+    remedies = _remedies(experiment, records)
+    verdicts = [row.verdict for row in remedies.values()]
+    remedies_agree = len({verdict.kind for verdict in verdicts}) == 1
+    verdict = all_of(verdicts) if remedies_agree and verdicts[0].kind is not Kind.CONFIRMED else any_of(verdicts)
+    in_shared_memory = [beside(row) for row in earlier.evidence if row.where == _AS_IS]
+    claim = conclude(experiment, documents, verdict, [*remedies.values(), *in_shared_memory])
+    outcomes = ", and ".join(f"{name} was {row.verdict.kind.value}" for name, row in remedies.items())
+    return replace(claim, note=f"Over a slow link, {outcomes}.")

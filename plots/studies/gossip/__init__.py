@@ -62,5 +62,5 @@ def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged
         cells = [row["cell"], row["other"]]
         evidence.append(rules.evidence(row["label"], "steps/s, ratio", "gossip.speedup", cells, BESIDE, UNPAIRED))
     judged = conclude(claim, documents, all_of([*verdicts, together]), evidence)
-    note = "The criterion does not ask for a gain over workers that never synchronise."
+    note = "Runs without gradient clipping decide, and need not beat workers that never synchronise."
     return [replace(judged, note=note) if judged.verdict.kind is Kind.CONFIRMED else judged]

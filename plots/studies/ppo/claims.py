@@ -78,13 +78,30 @@ def _against_distributed(
     return verdicts, evidence
 
 
+def _by_each_form(claim: Judged, pairs: list[dict[str, Any]]) -> Judged:
+    """Gives each form of the parallel program the verdict of its first judged row. Native cost comes first."""
+    judged = [row for row in claim.evidence if row.verdict.kind not in (Kind.NOT_RUN, Kind.NOT_JUDGED)]
+    forms: dict[str, Evidence] = {}
+    for form in map(mode_name, pairs[0]["parallel"]):
+        if rows := [row for row in judged if row.what.startswith(form)]:
+            forms[form] = rows[0]
+    if not forms:
+        return claim
+    verdicts = [row.verdict for row in forms.values()]
+    undecided = [verdict for verdict in verdicts if verdict.kind is Kind.INCONCLUSIVE]
+    outcomes = ", and ".join(f"{row.verdict.kind.value} for the {form} ({row.where})" for form, row in forms.items())
+    where = "; ".join(dict.fromkeys(row.where for row in forms.values()))
+    return replace(claim, verdict=by_parts(undecided or verdicts), decided_by=where, note=f"The claim is {outcomes}.")
+
+
 def judge_c1(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
     parameters = experiment.parameters
     faster = partial(judge_above, line=parameters["line"])
     verdicts, evidence = _against_distributed(experiment, records, parameters["pairs"], faster, _by_either_form)
     counts = parameters["workers"] if isinstance(parameters["workers"], list) else [parameters["workers"]]
     where, verdict = decide(verdicts, [f"{REGIME_NAMES[r]}, {n} workers" for r in parameters["decides"] for n in counts])
-    return conclude(experiment, documents, verdict if where else NO_PAIRS, evidence, where)
+    claim = conclude(experiment, documents, verdict if where else NO_PAIRS, evidence, where)
+    return _by_each_form(claim, parameters["pairs"]) if parameters.get("forms_apart") else claim
 
 
 def judge_c2(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:

@@ -70,6 +70,7 @@ def _half(
 ) -> tuple[Verdict, str, list[Evidence]]:
     """The deciding verdict, where, and the ratio in every setting."""
     line = claim.parameters["line"]
+    emulation_decides = claim.parameters.get("emulation_decides", True)
     settings = [("busy", "", 4), ("wait", "", 4), ("as_is", "", 4), ("as_is", "_2", 2)]
     verdicts, evidence = {}, []
     for regime, suffix, workers in settings:
@@ -79,10 +80,14 @@ def _half(
         ratio = rows.speedup(faster, slower)
         where = f"{REGIME_NAMES[regime]}, W = {workers}"
         verdicts[where] = why or (judge_above(ratio, line) if ratio else NO_PAIRS)
+        if ratio and regime != "as_is" and not emulation_decides:
+            verdicts[where] = BESIDE
         evidence.append(evidence_of(where, f"{half['what']}: training seconds without / with it", ratio, verdicts[where]))
     if half["what"] in claim.parameters["in_program"]:
         verdict, where, of_program = judge_pool(documents, records, partial(judge_above, line=line))
-        if verdict.kind is not Kind.NOT_RUN:
+        if where != REGIME_NAMES["as_is"] and not emulation_decides:
+            evidence += _beside(of_program)
+        elif verdict.kind is not Kind.NOT_RUN:
             return verdict, f"{where}, the document's program", [*of_program, *_beside(evidence)]
     where, verdict = decide(verdicts, verdicts)
     return verdict, where, evidence
@@ -135,11 +140,14 @@ def judge_d0_c7(experiment: Experiment, table: Experiment, documents: Documents,
         parts = [short or of_gain, short or judge_below(ratio, parameters["ratio_line"])]
         verdicts.append(by_parts(parts))
         shown = parts if pair is pairs[0] else [BESIDE, BESIDE]
-        if parameters.get("not_comparable"):
+        if parameters.get("not_comparable") or parameters.get("cannot_hold"):
             shown = [_CONTROL, _CONTROL]
         evidence.append(evidence_of(where, f"{what}, less that of 1 environment", gain, shown[0]))
         evidence.append(evidence_of(where, "spread over the last epochs / that of 1 environment", ratio, shown[1]))
-    return conclude(experiment, documents, verdicts[0], evidence, places[0])
+    claim = conclude(experiment, documents, verdicts[0], evidence, places[0])
+    if parameters.get("cannot_hold") and claim.verdict.kind is not Kind.NOT_RUN:
+        return replace(claim, verdict=Verdict(Kind.REFUTED), note=parameters["cannot_hold"])
+    return claim
 
 
 _JUDGES = {"D0.c1": judge_d0_c1, "D0.c2": judge_d0_c2, "D0.c7": judge_d0_c7}

@@ -13,7 +13,7 @@ from plots.studies.workers.precision import by_placements
 from plots.records import RecordSet
 from plots.render.formats import number, whole
 from plots.studies.tabular.runs import Tabular
-from plots.verdicts import Kind, Verdict, all_of, judge_above, judge_below, not_judged
+from plots.verdicts import Kind, Verdict, all_of, by_parts, judge_above, judge_below, not_judged
 from plots.verdicts.rules import BESIDE, UNPAIRED, beside
 from prl.measuring.estimates import FEWEST
 from prl.statistics import Estimate
@@ -95,8 +95,15 @@ def judge_d0_c3(experiment: Experiment, documents: Documents, tabular: Tabular) 
         digests = {record["values_digest"] for cell in cells for record in tabular.runs(cell).values()}
         same = Verdict(Kind.CONFIRMED if len(digests) == 1 else Kind.REFUTED)
         bits = Evidence("all modes", what, whole(len(digests) - 1), "–", len(cells), same)
+    large_gain = experiment.parameters.get("large_gain")
+    if large_gain:
+        experiment = replace(experiment, parameters=experiment.parameters | {"line": large_gain})
     speed = judge_d1_c1(experiment, documents, tabular)
-    return replace(speed, verdict=all_of([same, speed.verdict]), evidence=(bits, *speed.evidence))
+    combine = by_parts if large_gain else all_of
+    claim = replace(speed, verdict=combine([same, speed.verdict]), evidence=(bits, *speed.evidence))
+    if claim.verdict.kind is Kind.MIXED and same.kind is Kind.CONFIRMED:
+        return replace(claim, note=f"Partitioning is exact, but two threads are less than {large_gain:g} times as fast here.")
+    return claim
 
 
 def judge_d1_c2(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
