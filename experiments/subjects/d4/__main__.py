@@ -29,6 +29,8 @@ def _check(parser: argparse.ArgumentParser, options: argparse.Namespace) -> None
         parser.error(f"--steps-per-round {options.steps_per_round} is not a multiple of {options.envs} environments")
     if options.weights == "put" and options.collect != "ray":
         parser.error("--weights put needs actors that hold the policy: give --collect ray")
+    if options.trajectories == "lists" and options.collect != "ray":
+        parser.error("--trajectories lists needs actors that send trajectories: give --collect ray")
     if not 0 <= options.value_coefficient < float("inf"):
         parser.error(f"--value-coefficient {options.value_coefficient} must be finite and at least 0")
 
@@ -61,6 +63,9 @@ def main() -> None:
     parser.add_argument("--normalise-rewards", type=_boolean, default=False)
     parser.add_argument(
         "--weights", choices=("each", "put"), default="each", help="send weights to each actor, or ray.put"
+    )
+    parser.add_argument(
+        "--trajectories", choices=("stacked", "lists"), default="stacked", help="lists: send small arrays for each step"
     )
     runs = parse_runs(parser)
     for options in runs:

@@ -25,6 +25,7 @@ from experiments.subjects.record import Blocking
 
 ENVIRONMENT = "Pendulum-v1"
 Transfers = dict[str, float]  # seconds, by purpose
+Steps = list[tuple[Any, ...]]  # for each step, a small array of each field
 _FIELDS = ("observations", "actions", "log_probs", "values", "rewards", "successors", "ended")
 _PROCESSES: dict[int, int] = {}  # the actors' process ids, by their index
 
@@ -34,16 +35,23 @@ def _vector(environments: int, processes: bool = False) -> Any:
     return (AsyncVectorEnv if processes else SyncVectorEnv)(makers, autoreset_mode=AutoresetMode.SAME_STEP)
 
 
+def _stacked(steps: Steps) -> Rollout:
+    return dict(zip(_FIELDS, map(np.stack, zip(*steps, strict=True)), strict=True))
+
+
 class VectorSampler:
     def __init__(self, environments: int, seed: int, processes: bool = False, on_ray: bool = False):
         self._batch = RayVecEnv(environments) if on_ray else _vector(environments, processes)
         self._observations: Any = self._batch.reset(seed=seed)[0]
 
-    @torch.no_grad()
     def sample(self, model: ActorCritic, steps: int, step_seconds: float) -> tuple[Rollout, Transfers]:
         """Samples a rollout. It reports no transfers, since the pipes' time cannot be told from the steps'."""
+        return _stacked(self.take_steps(model, steps, step_seconds)), {}
+
+    @torch.no_grad()
+    def take_steps(self, model: ActorCritic, steps: int, step_seconds: float) -> Steps:
         self._batch.set_attr("step_seconds", step_seconds)
-        rows = []
+        rows: Steps = []
         for _ in range(steps // self._batch.num_envs):
             before = self._observations
             distribution, values = model(torch.from_numpy(before))
@@ -55,7 +63,7 @@ class VectorSampler:
                 successors[index] = info["final_obs"][index]
             acted = (actions.numpy(), distribution.log_prob(actions).sum(-1).numpy(), values.numpy())
             rows.append((before, *acted, rewards.astype(np.float32), successors, ended))
-        return dict(zip(_FIELDS, map(np.stack, zip(*rows, strict=True)), strict=True)), {}
+        return rows
 
     def close(self) -> None:
         self._batch.close(terminate=True)
@@ -81,6 +89,10 @@ class RolloutActor:
     def sample(self, steps: int, step_seconds: float) -> tuple[Rollout, float]:
         """Samples a rollout, and returns it with its finishing time on a clock that all processes share."""
         return self._sampler.sample(self._model, steps, step_seconds)[0], time.monotonic()
+
+    def sample_lists(self, steps: int, step_seconds: float) -> tuple[Steps, float]:
+        """As sample(), but leaves the steps unstacked, so that Ray serialises thousands of small arrays."""
+        return self._sampler.take_steps(self._model, steps, step_seconds), time.monotonic()
 
 
 @cache
@@ -128,9 +140,10 @@ class RayVecEnv:
 class RaySampler:
     """Samples with Ray actors. With `put` the weights are serialised once into the object store, not once per actor."""
 
-    def __init__(self, workers: int, seed: int, settings: OpenSettings, put: bool = False):
+    def __init__(self, workers: int, seed: int, settings: OpenSettings, put: bool = False, lists: bool = False):
         import ray
 
+        self._sends_lists = lists
         self._get, self._actors = ray.get, _only(workers)
         self._share: Any = ray.put if put else lambda weights: weights
         begun = [actor.begin.remote(settings, seed + index) for index, actor in enumerate(self._actors)]
@@ -141,7 +154,10 @@ class RaySampler:
         begin, weights = time.monotonic(), self._share(model.state_dict())
         self._get([actor.set_weights.remote(weights) for actor in self._actors])
         synchronised = time.monotonic()
-        parts = self._get([actor.sample.remote(steps // len(self._actors), step_seconds) for actor in self._actors])
+        methods = [actor.sample_lists if self._sends_lists else actor.sample for actor in self._actors]
+        parts = self._get([method.remote(steps // len(self._actors), step_seconds) for method in methods])
+        if self._sends_lists:
+            parts = [(_stacked(part), at) for part, at in parts]
         rollout = {name: np.concatenate([part[name] for part, _ in parts], axis=1) for name in _FIELDS}
         complete = max(at for _, at in parts)
         return rollout, {"weights": synchronised - begin, "trajectories": time.monotonic() - complete}

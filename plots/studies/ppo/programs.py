@@ -16,6 +16,7 @@ from plots.verdicts import NO_FIGURE, OVERSUBSCRIBED, not_judged
 
 _MODES = {"torch-single": "single process", "torch-parallel": "vector processes", "torch-ray": "Ray actors"}
 _MODES |= {"torch-ray-vector": "RayVecEnv", "torch-ray-put": "Ray actors, `ray.put`", "torch-loop": "in-process VecEnv"}
+_MODES |= {"torch-ray-lists": "Ray actors, lists of small arrays"}
 
 
 def mode_name(cell: str) -> str:
