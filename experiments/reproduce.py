@@ -12,7 +12,6 @@ expected, 2 on bad input, 130 after Ctrl-C.
 from __future__ import annotations
 
 import fcntl
-import io
 import json
 import os
 import subprocess
@@ -20,7 +19,7 @@ import sys
 import textwrap
 import time
 from collections.abc import Callable, Iterator
-from contextlib import chdir, contextmanager, redirect_stdout
+from contextlib import chdir, contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -214,10 +213,17 @@ def _deciding_passes(stages: list[Stage]) -> list[Stage]:
 
 
 def execute(
-    task: Task, show_headline: Callable[[Task], None] | None = None, open_claims: Callable[[Task], OpenClaims] | None = None
+    task: Task,
+    show_headline: Callable[[Task], None] | None = None,
+    open_claims: Callable[[Task], OpenClaims] | None = None,
+    show_verdicts: Callable[[Task], None] | None = None,
 ) -> dict[str, str]:
-    """Runs all that is due and writes plan.json. Returns the failures. `show_headline` is called between two stages, where it
-    disturbs no timing. The claims that `open_claims` names get further runs."""
+    """Runs all that is due and writes plan.json. Returns the failures.
+
+    The PPO document's tables come first, then the claims, and last the rows that serve no claim. `show_headline` and
+    `show_verdicts` are called between these parts, where they disturb no timing. The claims that `open_claims` names get
+    further runs. A profile without a budget for those decides little, and runs the last two parts as one.
+    """
     earlier = EarlierPlan(task.records)
     execution = Execution(task.build, task.records, kept=earlier.records, trusts_estimates=not task.outside)
     execution.prepare()
@@ -256,10 +262,16 @@ def execute(
     chosen = list(filter(task.chosen, stages))
     first = [early(stage) for stage in chosen if stage.study in headline or stage.control]
     later = due - {run.record for stage in first for run in stage.runs}
+    for_claims = task.serving_claims(chosen) if claim_budget else chosen
+    context = [stage for stage in chosen if stage not in for_claims]
+
+    def has_due_runs(part: list[Stage]) -> bool:
+        return any(run.record in due for stage in part for run in stage.runs if not stage.control)
+
     announced = progress.seconds_left() - progress.seconds_left({_REPORT})
     started = time.monotonic()
     try:
-        if tables_are_due := any(run.record in due for stage in first for run in stage.runs if not stage.control):
+        if tables_are_due := has_due_runs(first):
             execution.run_stages(first, due, progress)
         if task.optimum_due():
             run_optimum(task, execution, progress)
@@ -269,9 +281,15 @@ def execute(
             show_headline(task)
         if task.outside:
             execution.run_stages(_deciding_passes(chosen), due, progress)
-        execution.run_stages(chosen, due, progress)
+        execution.run_stages(for_claims, due, progress)
         if claim_budget:
-            settling.settle(chosen, claim_budget, judged)
+            settling.settle(for_claims, claim_budget, judged)
+            progress.dropped(RESERVE)
+        if show_verdicts and has_due_runs(for_claims) and has_due_runs(context):
+            write_plan()
+            progress.close()
+            show_verdicts(task)
+        execution.run_stages(context, due, progress)
         progress.close()
         if execution.postponed and not task.is_quick:
             print(postponed_text(execution))
@@ -351,11 +369,19 @@ def open_claims_of(task: Task) -> OpenClaims:
     return dict(json.loads(_output_of_report(task, "--open-claims")))
 
 
+def _report_part(task: Task, finished: str, *options: str) -> None:
+    """Writes the report so far. Only its opening answers are printed, because the run ends with the final tables."""
+    answers = _output_of_report(task, *options).partition("\n\n")[0]
+    print(f"\n{answers}\n\n{finished}\nreport: {task.output}/report.html")
+    print("You may stop here with Ctrl-C. The same command continues later.\n", flush=True)
+
+
 def report_headline(task: Task) -> None:
-    """Writes a first report. Its tables are not printed, because the run ends by printing the final ones."""
-    with redirect_stdout(io.StringIO()):
-        report(task, with_claims=False)
-    print(f"the documents' tables can be read while the other studies run: {task.output}/report.html", flush=True)
+    _report_part(task, "The PPO document's tables are ready. More repetitions and the claims follow.", "--tables-only")
+
+
+def report_verdicts(task: Task) -> None:
+    _report_part(task, "The verdicts are ready. The remaining runs serve no claim.")
 
 
 def _name_failures(failures: dict[str, str]) -> None:
@@ -402,7 +428,7 @@ def main(arguments: list[str] | None = None) -> int:
                 if options.tune_learning_rates:
                     tune_learning_rates(task)
                     return 0
-                failures = execute(task, report_headline, open_claims_of)
+                failures = execute(task, report_headline, open_claims_of, report_verdicts)
                 if task.is_quick:
                     return _finish_quick(task, failures)
                 report(task)

@@ -87,6 +87,7 @@ class Study:
     views: tuple[DeclaredTable, ...] = ()  # the tables that its file declares
     outline: Outline | None = None
     from_mode_lists: frozenset[str] = frozenset()  # the names of the cells that a group's key `modes` has added
+    serves_claims: dict[str, bool] = field(default_factory=dict)  # by group, where the file says so
 
     def experiment(self, name: str) -> Experiment:
         return next(experiment for experiment in self.experiments if experiment.id == name)
@@ -368,6 +369,7 @@ def _parse(path: Path, source: str, outside: bool) -> Study:
         views=views,
         outline=outline_of(data),
         from_mode_lists=_cells_from_mode_lists(name, data, groups),
+        serves_claims={group: keys["serves_claims"] for group, keys in groups.items() if "serves_claims" in keys},
     )
     if directory:
         import_functions(study.declared_with_functions, directory)

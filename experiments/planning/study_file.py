@@ -76,7 +76,7 @@ _GROUP_KEYS = {
     **dict.fromkeys(("title", "prefix", "kind", "scaling", "baseline", "modes"), _TEXT),
     "turn_rounds": _POSITIVE,
     **dict.fromkeys(("options", "cells"), _TABLE),
-    **dict.fromkeys(("timed", "shared_launch", "control"), _FLAG),
+    **dict.fromkeys(("timed", "shared_launch", "control", "serves_claims"), _FLAG),
     **dict.fromkeys(("needs_cores", "first_seed"), _COUNT),
     "target_return": _NUMBER,
     "budget": _SECONDS,

@@ -98,6 +98,18 @@ class Task:
             return stage.control or stage.study in self.only or f"{stage.study}.{stage.group}" in self.only
         return not any(study.name == stage.study and self.profile.name in study.on_request_in for study in self.studies)
 
+    def serving_claims(self, stages: Sequence[Stage]) -> list[Stage]:
+        """The stages on which verdicts rest. Unless a group says otherwise, those are all of a study with a claim."""
+        claims = load_documents().claims.keys()
+        studies = {study.name: study for study in self.all_studies}
+        serving = []
+        for stage in stages:
+            study = studies[stage.study]
+            has_claims = not claims.isdisjoint(study.by_id)
+            if stage.control or study.serves_claims.get(stage.group, has_claims):
+                serving.append(stage)
+        return serving
+
     def stages(self, costs: Costs) -> list[Stage]:
         both = replace(costs.pendulum, reinforce=costs.reinforce_seconds)
         return [stage for study in self.all_studies for stage in study.stages(self.profile, self.build, both)]

@@ -22,7 +22,7 @@ FILE_NAME = "further_runs.json"
 BUDGET_SECONDS = 30.0
 # The countdown reserves time under this key, for as many close verdicts as a whole default run usually has.
 RESERVE = "further runs for close verdicts"
-USUAL_CLOSE_VERDICTS = 10
+USUAL_CLOSE_VERDICTS = 7
 _MOST_BATCHES = 3
 
 Batch = dict[str, Any]  # a claim, and its runs as (cell, replicate, record)
