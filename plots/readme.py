@@ -14,12 +14,12 @@ from pathlib import Path
 from experiments import freeze
 from experiments.running.freshness import read_json, write_whole
 from plots.pages import front_page, manual, quick
-from plots.pages.answers import tally_table
+from plots.pages.answers import tally_table, tally_text
 from plots.pages.headline import answered_tables
 from plots.pages.parts import with_parts
 from plots.pages.quoted_figures import figures_without_estimate, linked_pages, with_current_figures
 from plots.pages.standard import whole_runs
-from plots.render.blocks import Block
+from plots.render.blocks import Block, Paragraph
 from plots.render.markdown import render_markdown
 from plots.verdicts.amendments import Amendments, amendments_of
 from plots.verdicts.material import Material
@@ -64,7 +64,11 @@ def document_parts(reference: Material) -> dict[str, str]:
     """The source documents' tables, with fewer columns than the report gives them."""
     parts = {}
     for answered in answered_tables(reference):
-        parts[f"short: {answered.table.id}"] = part_text(front_page.document_table(answered.table))
+        table = front_page.document_table(answered.with_fit(answered.table))
+        blocks: list[Block] = [table]
+        if answered.finding:
+            blocks = [Paragraph(answered.finding), table, Paragraph(answered.limit)]
+        parts[f"short: {table.id}"] = part_text(*blocks)
     return parts
 
 
@@ -93,7 +97,7 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
         "docs/other-libraries.md": manual.library_speedups(COMPARE_SAMPLES),
         str(REFERENCE.relative_to(ROOT)): reference.estimates,
     }
-    tally = part_text(tally_table(reference.claims, amendments))
+    tally = part_text(Paragraph(tally_text(reference)), tally_table(reference.claims, amendments))
     stopwatch = gather(_STOPWATCH / "records")
     stored[str(_STOPWATCH.relative_to(ROOT))] = stopwatch.estimates
     parts: dict[str, str | None] = {**sample_parts(), **document_parts(reference), **front_page_parts(), _TALLY: tally}

@@ -35,9 +35,9 @@ from plots.pages.grid_answer import GRID_TITLE, grid_page, screen_blocks
 from plots.pages.headline import answered_tables
 from plots.pages.machines import write_comparison
 from plots.pages.not_run import without_empty_rows
-from plots.pages.overview import TITLE, claim_tables, overview_blocks, stored_study_blocks
+from plots.pages.overview import FINDINGS_TITLE, TITLE, claim_tables, findings_page, overview_blocks, stored_study_blocks
 from plots.pages.run import run_page
-from plots.pages.screen import screen_text
+from plots.pages.screen import answers_text, screen_text
 from plots.pages.stale import stale_blocks, stale_text
 from plots.pages.stopwatch import with_stopwatch_link
 from plots.pages.study import StudyPage, build_page, commands_table
@@ -140,6 +140,8 @@ def _write_all(
     files |= _amendment_files(material, amendments)
     files |= _files(material, "report", TITLE, overview, latex)
     files |= _grid_files(material, output, latex)
+    findings = [block for block in findings_page(material, figures) if not isinstance(block, FilesOnly)]
+    files |= page_files("findings", FINDINGS_TITLE, _with_warning(material, findings))
     # Git has only the Markdown of the other stored reports, so each format links to the pages that it finds.
     for name in ("report.md", "report.html"):
         if links := stored_study_blocks(material, output / name):
@@ -153,6 +155,8 @@ def _write_all(
     if with_claims and not print_only and not print_claims:
         return screen_text(material, [_printed(material, [stale], output, ["report"])])
     texts = [_study_text(material, name, pages[name]) for name in print_only] or [terminal_text(material, with_claims)]
+    if not print_only:
+        texts.insert(0, answers_text(material, with_claims))
     if GRID_STUDY in print_only and any(map(is_in_grid, material.records.runs)):
         texts.append(blocks_for_terminal(screen_blocks(material.records)))
     return _printed(material, [*texts, stale], output, [*(f"studies/{name}" for name in print_only), "report"])

@@ -28,7 +28,7 @@ CURVE_GROUP = "curve"
 # The grid has the first of these counts on every machine, and the curve has those that fit the cores.
 GRID_WORKERS = (2, 4, 8, 16, 32, 64)
 _GRID_GROUPS = "grid_"
-# The PPO document's tables use emulated step costs on every machine, so that all results compare.
+# The PPO document's tables have steps that sleep on every machine, so that all results compare.
 _PPO_CELLS = (
     "wait.serial",
     "wait.processes-4",
@@ -39,6 +39,14 @@ _PPO_CELLS = (
     "learning.document-n1",
     "learning.document-n4",
 )
+# A table shows steps that compute instead, if its largest row has a core for each worker. These are the cores needed.
+_COMPUTING_CELLS = {
+    **dict.fromkeys(("busy.serial", "busy.processes-4", "busy.mpi-4", "busy.mpi-8"), 8),
+    **dict.fromkeys(("busy.mpi-2", "busy.mpi-16"), 16),
+}
+# The communication table needs the document's whole training iteration, which takes one process so many seconds.
+_WHOLE_ROUND = {"steps": "{cost_steps}", "steps-per-round": "{cost_steps_per_round}"}
+_WHOLE_ROUND_SECONDS = 8.4
 # Runs with few workers sleep nearly all of the time, so they can use their baseline's short training iterations.
 _SHORT_ROUNDS = ("wait.processes-4", "wait.mpi-2", "wait.mpi-4")
 _SHORT_ROUND = {"steps": "{short_cost_steps}", "steps-per-round": "{short_cost_round}"}
@@ -97,11 +105,18 @@ def _shortened(cell: StudyCell) -> StudyCell:
     return replace(cell, options=tuple(options.items()), seconds=_SHORT_SHARE * cell.seconds)
 
 
+def _with_whole_rounds(cell: StudyCell) -> StudyCell:
+    options = dict(cell.options) | _WHOLE_ROUND
+    return replace(cell, options=tuple(options.items()), seconds=cell.seconds + _WHOLE_ROUND_SECONDS / cell.workers)
+
+
 def quick_studies(studies: Iterable[Study], workers: int) -> list[Study]:
     """The quick profile's studies on a machine that has a core for each of so many workers."""
     by_name = {study.name: study for study in studies}
     ppo = by_name[TABLES_STUDY]
     rows = tuple(_shortened(cell) for cell in ppo.cells if cell.name in _PPO_CELLS)
+    computing = [name for name, cores in _COMPUTING_CELLS.items() if cores <= workers]
+    rows += tuple(_with_whole_rounds(cell) for cell in ppo.cells if cell.name in computing)
     stopwatch = by_name[STOPWATCH_STUDY]
     headline_rows = tuple(cell for cell in stopwatch.cells if cell.group == HEADLINE_GROUP)
     return [

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable
 
 from plots.estimates.measured import FAILED_CHECK
+from plots.pages.standard.notes import listed
 from plots.render.blocks import Row, Table
 from plots.render.formats import whole
+from plots.render.text import Link
 from plots.verdicts import EMULATED, Kind
 from plots.verdicts.amendments import Amendments
 from plots.verdicts.evidence import Judged
@@ -33,8 +36,29 @@ def tally_table(claims: Iterable[Judged], amendments: Amendments) -> Table:
     return Table("tally", "How the documents' claims fared", columns, tuple(rows), frozenset({1, 2, 3, 4}))
 
 
+def tally_text(material: Material) -> str:
+    """Counts the verdicts, and the claims that these records tested under frozen criteria."""
+    stated = stated_claims(material.claims)
+    counts = Counter(claim.verdict.kind for claim in stated)
+    verdicts = listed([f"{counts[kind]} {kind.value}" for kind in Kind if counts[kind]])
+    tested = sum(claim.id in material.tested for claim in stated)
+    return (
+        f"**The documents' {len(stated)} claims:** {verdicts}. "
+        f"This run tested {tested or 'none'} of them on new data, with today's criteria frozen beforehand."
+    )
+
+
+def amended_link(claims: Iterable[Judged], amendments: Amendments) -> Link:
+    amended = sum(claim.id in amendments for claim in stated_claims(claims))
+    return Link(f"The criteria of {amended} claims were amended after data had been seen.", "amendments")
+
+
+def failed_check_warnings(material: Material) -> list[str]:
+    if any(estimate.faults for estimate in material.estimates):
+        return [f"**Some estimates failed a check.** They are marked '{FAILED_CHECK}' and decide nothing."]
+    return []
+
+
 def opening(material: Material) -> tuple[str, ...]:
     sentences = [sentence for hook in material.hooks("opening_sentences") for sentence in hook(material.records)]
-    if any(estimate.faults for estimate in material.estimates):
-        sentences.append(f"**Some estimates failed a check.** They are marked '{FAILED_CHECK}' and decide nothing.")
-    return tuple(sentences)
+    return (*sentences, *failed_check_warnings(material))

@@ -20,12 +20,12 @@ from plots.render.terminal import blocks_for_terminal
 from plots.verdicts.material import Material, gather
 
 _KNOWN_LIBRARIES = ("Stable-Baselines3", "CleanRL")
-_ONLY_IN_THE_REPORT = ("steps/s,", "ms,", "final return,", "verdict", "reason")
+_ONLY_IN_THE_REPORT = ("steps/s,", "ms, Ray with", "final return,", "verdict", "reason")
 _SOURCES = {"PyTorch": "PyTorch and Ray, run here", "Ray": "PyTorch and Ray, run here", "prl": "prl, run here"}
 _TITLES = {
     "speedup": "Speedup over one process",
     "convergence": "Convergence: environment steps until the return stays above -200",
-    "communication": "Communication: per cent of a training iteration of distributed PPO, with 8 workers",
+    "communication": "Communication in a training iteration (round) of distributed PPO, with 8 workers",
 }
 _SEED_ROWS = ("serial", "all-reduce", "pipelined", "asynchronous", "Stable-Baselines3")
 
@@ -75,6 +75,9 @@ def document_table(table: Table) -> Table:
     short = table.without(*_ONLY_IN_THE_REPORT)
     if table.id not in _TITLES:
         return short
+    if table.id == "communication":
+        # It has two units, which its headings must keep.
+        return replace(short, title=_TITLES[table.id])
     sources = [column.rpartition(", ")[2] for column in short.columns]
     return replace(short, title=_TITLES[table.id], columns=tuple(_SOURCES.get(source, source) for source in sources))
 

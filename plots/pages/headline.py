@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from plots.estimates.declared import built_in_studies
 from plots.pages.standard.notes import listed
-from plots.render.blocks import Block, Figure, Heading, Paragraph, Table
+from plots.render.blocks import Answer, Block, Figure, Heading, Paragraph, Table
 from plots.render.formats import NOTHING
 from plots.studies import own_function
 from plots.tables.document_table import Answered as Answered
@@ -16,6 +16,7 @@ from plots.verdicts import Kind, Verdict
 from plots.verdicts.material import Material
 
 THREE_TABLES = ("Speedup", "Convergence", "Communication")
+_FIRST_ON_THE_PAGE = ("Speedup", "Scaling")
 _READING = "'Reported' figures are the documents'. A round is one training iteration."
 
 
@@ -30,13 +31,15 @@ def answered_tables(material: Material) -> list[Answered]:
     return [answered for study in built_in_studies() for answered in answered_tables_of(material, study)]
 
 
+def three_answers(tables: Sequence[Answered]) -> Answer:
+    return Answer(tuple(f"**{table.heading}:** {table.finding}" for table in tables if table.heading in THREE_TABLES))
+
+
 def _verdict_sentence(outcome: str, reason: str) -> str:
-    """A verdict and its reason as one sentence, or '' if the reason does not state the verdict."""
+    """The reason, if it can stand for its verdict below a table, and otherwise ''."""
     if reason == NOTHING:
         return ""
-    if outcome == Kind.NOT_COMPARABLE.value:
-        return f"{reason.removesuffix('.')}, so these results neither confirm nor refute the reported ones."
-    return reason if outcome in (Kind.EXCEEDED.value, Kind.NOT_REACHED.value) else ""
+    return reason if outcome in (Kind.NOT_COMPARABLE.value, Kind.EXCEEDED.value, Kind.NOT_REACHED.value) else ""
 
 
 def _verdicts_as_text(table: Table) -> str:
@@ -64,10 +67,17 @@ def speedups_first(table: Table) -> Table:
 def document_blocks(tables: Sequence[Answered], figures: Mapping[str, Figure]) -> list[Block]:
     """The documents' tables, and then their figures. `figures` has those of the studies' pages, by name."""
     blocks: list[Block] = [Heading(2, "The documents' tables"), Paragraph(_READING)]
-    for answered in sorted(tables, key=lambda answered: answered.heading not in THREE_TABLES):
+    for answered in sorted(tables, key=lambda answered: answered.heading not in _FIRST_ON_THE_PAGE):
         table = speedups_first(replace(answered.table.without(*answered.omits), data=answered.table))
         sentence = _verdicts_as_text(table)
-        judged: list[Block] = [table.without("verdict", "reason"), Paragraph(sentence)] if sentence else [table]
-        blocks += [Heading(3, f"{answered.heading}, reported and measured"), *judged, *answered.notes]
+        if sentence:
+            table = table.without("verdict", "reason")
+        blocks.append(Heading(3, f"{answered.heading}, reported and measured"))
+        if answered.finding:
+            blocks.append(Paragraph(answered.finding))
+        blocks.append(answered.with_fit(table))
+        if limits := f"{answered.limit} {sentence}".strip():
+            blocks.append(Paragraph(limits))
+        blocks += answered.notes
     drawn = [figures[answered.drawing] for answered in tables if answered.drawing in figures]
     return [*blocks, Heading(3, "PPO's learning curves and scaling"), *drawn] if drawn else blocks

@@ -1,4 +1,4 @@
-"""The first page: the answer and its tables, the documents' tables, the main figures, and one line for each claim."""
+"""The first page, with the answers, the documents' tables and the claims, and the page of further findings."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from pathlib import Path
 from experiments.planning.quick import GRID_STUDY, STOPWATCH_STUDY
 from experiments.planning.study import Study, built_in_studies
 from plots.pages import stopwatch
-from plots.pages.answers import opening, stated_claims, tally_table
-from plots.pages.grid_answer import NO_GRID, answer_blocks
-from plots.pages.headline import answered_tables, brief, document_blocks
+from plots.pages.answers import amended_link, failed_check_warnings, opening, stated_claims, tally_table, tally_text
+from plots.pages.grid_answer import GRID_TITLE, answer_blocks
+from plots.pages.headline import answered_tables, brief, document_blocks, three_answers
 from plots.pages.verdict_table import reason_cell, verdict_cell
 from plots.render.blocks import Block, Bullets, Figure, FilesOnly, Heading, Paragraph, Row, Table
 from plots.render.text import Link, literal
@@ -20,6 +20,7 @@ from plots.verdicts.evidence import Judged
 from plots.verdicts.material import Material
 
 TITLE = "Parallel reinforcement learning, measured"
+FINDINGS_TITLE = "Further findings"
 _LEGEND = "A close verdict is so narrow that another run may change it. A claim marked † depends on the machine."
 _UNTESTED = "One marked ‡ had its criterion amended, and has not been tested on unseen seeds since."
 
@@ -57,6 +58,16 @@ def _with_legend(tables: list[Table]) -> list[Block]:
     return [Paragraph(f"{_LEGEND} {_UNTESTED}" if has_untested else _LEGEND), *tables]
 
 
+def _claim_blocks(material: Material, amendments: Amendments) -> list[Block]:
+    """All claims in one table. The tally and each document's table keep their CSV files."""
+    tables = claim_tables(material, amendments)
+    documents = ", ".join(f"{table.title} ({table.id})" for table in tables)
+    rows = tuple(row for table in tables for row in table.rows)
+    claims = Table("claims", f"The claims of these documents: {documents}", tables[0].columns, rows)
+    files = FilesOnly("", (tally_table(material.claims, amendments), *tables))
+    return [Heading(2, "Claims"), *_with_legend([claims]), files]
+
+
 def _title(study: Study) -> str:
     return literal(study.title.partition(":")[0])
 
@@ -89,6 +100,16 @@ def stored_study_blocks(material: Material, first_page: Path) -> list[Block]:
     return [Paragraph("Separate runs measured these studies:"), Bullets(tuple(links))] if links else []
 
 
+def findings_page(material: Material, figures: Mapping[str, Figure]) -> list[Block]:
+    """What the studies that serve no document have found. `figures` are those of the studies' pages, by name."""
+    return [
+        Heading(1, FINDINGS_TITLE),
+        Paragraph(Link("Back to the overview", "report")),
+        Bullets(opening(material)),
+        *(block for hook in material.hooks("overview_section") for block in hook(material.records, figures)),
+    ]
+
+
 def overview_blocks(material: Material, amendments: Amendments, figures: Mapping[str, Figure]) -> list[Block]:
     """The first page. `figures` are those of the studies' pages, by name."""
     records = material.records
@@ -96,15 +117,14 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     failed = (
         [Paragraph("**Some runs failed.** The page of all figures lists them.")] if records.plan["failures"] else []
     )
-    answer = answer_blocks(records.as_measured(GRID_STUDY), brief=True)
+    tables = answered_tables(material)
+    grid = answer_blocks(records.as_measured(GRID_STUDY), brief=True)
     headline = stopwatch.page_blocks(stopwatch.timed_trainings(records))
+    links = [Link(FINDINGS_TITLE, "findings")]
+    if grid:
+        links.insert(0, Link(GRID_TITLE, "grid"))
     if headline:
-        page = f"studies/{STOPWATCH_STUDY}"
-        headline.append(Paragraph(Link("The method, and the table of each training", page)))
-        answer = stopwatch.after_headline(answer)
-    if answer:
-        evidence = Link("Every mode's interval, communication and overheads, with limits and amendments", "grid")
-        answer.append(Paragraph(evidence))
+        links.insert(0, Link("The method, and the table of each training", f"studies/{STOPWATCH_STUDY}"))
     return [
         Heading(1, TITLE),
         Paragraph(
@@ -114,14 +134,16 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         ),
         *earlier_release(material),
         *failed,
-        *headline,
-        *(answer or [NO_GRID]),
-        *document_blocks(answered_tables(material), figures),
-        Heading(2, "Further findings"),
-        Bullets(opening(material)),
-        *(block for hook in material.hooks("overview_section") for block in hook(records, figures)),
-        Heading(2, "Claims"),
-        FilesOnly("", (tally_table(material.claims, amendments),)),
-        *_with_legend(claim_tables(material, amendments)),
+        *map(Paragraph, failed_check_warnings(material)),
+        three_answers(tables),
+        Paragraph(tally_text(material)),
+        Paragraph(amended_link(material.claims, amendments)),
+        Heading(2, "Whole trainings in each parallel mode"),
+        *(headline or [stopwatch.STOPWATCH]),
+        Bullets(tuple(links)),
+        *document_blocks(tables, figures),
+        *_claim_blocks(material, amendments),
         *_evidence_blocks(material),
+        # The tables of those two pages were released as files of this one.
+        FilesOnly("", (*grid, *findings_page(material, figures))),
     ]

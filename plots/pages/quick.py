@@ -38,7 +38,11 @@ from prl.modes import with_usual_spelling
 TITLE = "Parallel reinforcement learning: the quick profile"
 REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "intel-xeon-avx-512-2-cores.tar.xz"
 _STUDIES = (TABLES_STUDY, GRID_STUDY, STOPWATCH_STUDY)
-_PARTS = {"wait": "the PPO document's timings", "learning": "the convergence table"}
+_PARTS = {
+    "wait": "the PPO document's timings",
+    "busy": "the PPO document's timings with CPU-bound steps",
+    "learning": "the convergence table",
+}
 _METHOD = (
     "Each row was timed in turns with the serial run. Square brackets hold 95 % intervals, unless they are marked as "
     "less certain for lack of timings. The manual's page `docs/reproducing.md` explains the method."
@@ -164,17 +168,23 @@ def _ppo_tables(material: Material) -> dict[str, Table]:
 
 
 def _ppo_blocks(material: Material, reference: Material | None) -> list[Block]:
-    ours = _ppo_tables(material)
+    ours = {answered.table.id: answered for answered in answered_tables_of(material, TABLES_STUDY)}
     theirs = _ppo_tables(reference) if reference else {}
     draw = own_function(study_named(TABLES_STUDY), "table_figures")
     figures = draw(material.experiments, material.documents, material.records)
     tables: list[Block] = []
     for name, (title, timings) in _PPO_TABLES.items():
-        table = replace(ours[name], title=title)
+        answered = ours[name]
+        if answered.regime == "busy":
+            title = title.replace("emulated steps", "emulated CPU-bound steps")
+        table = replace(answered.table.without("verdict", "reason"), title=title)
         if timings and theirs:
             table = _beside(table, _figures_only(theirs[name]), timings)
         tables.append(Heading(3, f"{name.capitalize()}, reported and measured"))
-        tables += without_empty_rows([speedups_first(table)]) or [Paragraph("This table was not measured.")]
+        if shown := without_empty_rows([answered.with_fit(speedups_first(table))]):
+            tables += [Paragraph(answered.finding), *shown, Paragraph(answered.limit)]
+        else:
+            tables.append(Paragraph("This table was not measured."))
         if figure := figures.get(name):
             tables.append(figure)
     if not any(isinstance(block, Table) for block in tables):
@@ -187,6 +197,8 @@ def _ppo_blocks(material: Material, reference: Material | None) -> list[Block]:
         "the workers of both choose their own actions and learn the same, so their rows of the convergence table show "
         "the same runs. A round is one training iteration."
     )
+    if any(answered.regime == "busy" for answered in ours.values()):
+        text += " Where a title says CPU-bound, this run's steps compute for that time instead, on a core each."
     if reference:
         text += f" The columns marked 'reference' are prl's stored results from {_machine(reference.records)}."
     return [Heading(2, "The PPO document's tables"), Paragraph(text), *tables]
@@ -245,8 +257,8 @@ def results_of(material: Material) -> _Results:
     opening, *tables = answer_blocks(records) or [NO_GRID]
     answer = [opening, *curve_answer(records), *tables]
     if trainings := stopwatch.timed_trainings(records):
-        evidence = [*stopwatch.after_headline(answer), *evidence]
-        answer = [*stopwatch.page_blocks(trainings), stopwatch.method_block(trainings)]
+        evidence = [*stopwatch.after_headline([opening, *tables]), *evidence]
+        answer = [*stopwatch.page_blocks(trainings), *curve_answer(records), stopwatch.method_block(trainings)]
     warning_blocks = [*_left_out(records), *map(Paragraph, warnings)]
     return _Results(busy_machine, warning_blocks, answer, evidence, _ppo_blocks(material, reference))
 

@@ -29,6 +29,22 @@ class Answered:
     notes: tuple[Block, ...] = ()  # shown after the table
     drawing: str = ""  # the name of the study's figure that goes with it
     omits: tuple[str, ...] = ()  # prefixes of the columns that the overview page omits and the CSV file keeps
+    finding: str = ""  # a sentence that says what the table shows
+    limit: str = ""  # the main limit of that finding
+    regime: str = ""  # the kind of step cost in its timings
+    fitted: tuple[str, ...] = ()  # each row's speedup by Amdahl's law, fitted to the document's own figures
+
+    def with_fit(self, table: Table) -> Table:
+        """A form of the table for a page, with the fitted speedups beside the reported ones."""
+        if not self.fitted:
+            return table
+        last = len(table.columns)
+        rows = tuple(replace(row, cells=(*row.cells, fit)) for row, fit in zip(table.rows, self.fitted, strict=True))
+        columns = (*table.columns, "speedup, Amdahl's law fitted to the reported")
+        wider = replace(table, columns=columns, rows=rows, numeric=table.numeric | {last}, data=table.data or table)
+        order = list(range(last))
+        order.insert(table.columns.index("speedup, reported") + 1, last)
+        return wider.with_columns(order)
 
 
 def brief(verdict: Verdict) -> Verdict:
@@ -46,7 +62,8 @@ def document_table(name: str, title: str, rows: Sequence[Cells], texts: int = 1)
     """Builds a table whose first `texts` columns are labels. Another program's column is left out if it is empty."""
     ours = [heading for heading in rows[0] if "prl" in heading]
     kept = [key for key in rows[0] if key in (*ours, "reason") or any(row[key] != NOTHING for row in rows)]
-    filled = [Row(tuple(row[key] for key in kept), any(row[key] != NOTHING for key in ours)) for row in rows]
+    measured = [heading for heading in rows[0] if "prl" in heading or "Ray" in heading]
+    filled = [Row(tuple(row[key] for key in kept), any(row[key] != NOTHING for key in measured)) for row in rows]
     inline = [index for index, key in enumerate(kept) if any(isinstance(row[key], WithBounds) for row in rows)]
     numeric = range(texts, kept.index("verdict"))
     return Table(name, title, tuple(kept), tuple(filled), frozenset(numeric), frozenset(inline))

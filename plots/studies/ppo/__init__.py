@@ -22,7 +22,7 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> li
     if not records.calibration:
         return [Caveat("Not run: there is no record yet.")]
     experiments = study.by_id
-    answers = {table.heading: table.answer for table in document_tables(experiments, documents, records)}
+    answers = {table.heading: table.finding for table in document_tables(experiments, documents, records)}
     return [
         Answer((answers["Speedup"], answers["Convergence"], answers["Communication"])),
         programs.programs_table(experiments["D4.programs"], records, documents),

@@ -36,10 +36,20 @@ def implied_rounds(documents: Documents) -> list[ImpliedRound]:
     return [ImpliedRound(row["communication"], row["mean_ms"], row["share_of_total"], steps) for row in rows]
 
 
-def _amdahl_table(experiment: Experiment, documents: Documents) -> Table:
-    reported = {row["workers"]: row["speedup"] for row in documents.rows("D4.scaling") if row["workers"] > 1}
+def reported_speedups(documents: Documents) -> dict[int, float]:
+    return {row["workers"]: row["speedup"] for row in documents.rows("D4.scaling") if row["workers"] > 1}
+
+
+def fitted_share(experiment: Experiment, documents: Documents) -> float:
+    """The serial share that best explains the reported speedups with the workers of `amdahl_fit`."""
     fitted = experiment.parameters["amdahl_fit"]
-    share = fit_serial_share(fitted, [reported[workers] for workers in fitted])
+    return fit_serial_share(fitted, [reported_speedups(documents)[workers] for workers in fitted])
+
+
+def _amdahl_table(experiment: Experiment, documents: Documents) -> Table:
+    reported = reported_speedups(documents)
+    fitted = experiment.parameters["amdahl_fit"]
+    share = fitted_share(experiment, documents)
     rows = []
     for workers, gain in reported.items():
         implied = (percent(gain / workers), percent(serial_share(workers, gain)), number(speedup(workers, share)))

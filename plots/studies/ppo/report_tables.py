@@ -10,14 +10,17 @@ from experiments.criteria.documents import Documents
 from plots.records import RecordSet
 from plots.render.blocks import FilesOnly, Paragraph
 from plots.render.formats import NOTHING, inline, inline_cell, milliseconds, number, percent, share_cells, tenths, whole
-from plots.studies.ppo.communication_tables import transports_table
-from plots.studies.ppo.convergence_tables import WITHIN_SEEDS, judge_row, measured_rows
+from plots.studies.ppo import amdahl, sentences
+from plots.studies.ppo.audit import fitted_share
+from plots.studies.ppo.communication_tables import transfer, transports_table
+from plots.studies.ppo.convergence_tables import judge_row, measured_rows
 from plots.studies.ppo.learning import HELD, Learning
 from plots.studies.ppo.side_by_side import Comparison, has_design, speedups, transfers
 from plots.studies.ppo.timing import Timing, shown_regime
 from plots.tables.document_table import Answered, Cells, answer_sentence, document_table, sound, verdict_cells
 from plots.tables.host_column import with_hosts
 from plots.verdicts import Kind, Verdict, not_judged
+from prl.statistics import Estimate
 
 Experiments = dict[str, Experiment]
 _STEPS = {"as_is": "steps at native cost", "busy": "emulated CPU-bound steps", "wait": "emulated steps"}
@@ -26,14 +29,8 @@ _SPEED_TABLES = {
     "speed": ("Speedup", "speedup", "Training speed of PPO on Pendulum-v1"),
     "scaling": ("Scaling", "scaling", "Scaling of distributed PPO"),
 }
-_PROGRAMS = Paragraph(
-    "'PyTorch' is the PPO document's program, written again. Emulated steps give one process of each program about "
-    "the reported speed, so prl sleeps longer, which raises its speedups."
-)
-_ONE_RUN_OR_MANY = Paragraph(
-    "The claim that parallel sampling converges sooner can still get a verdict below: this table asks whether one run "
-    "could have needed the reported steps, and the claim asks whether workers save steps on average over many seeds."
-)
+_PROGRAMS = Paragraph("'PyTorch' is the PPO document's program, written again in PyTorch and Ray.")
+_SCALING_LIMIT = "The fit leaves out the outlier, which we chose to do after seeing the figures."
 _SHARES = {
     Kind.EXCEEDED: "Ray's share of a round is lower than reported",
     Kind.NOT_REACHED: "Ray's share of a round is higher than reported",
@@ -115,10 +112,17 @@ def speeds(experiments: Experiments, documents: Documents, records: RecordSet, n
         title += "; in prl, parallel PPO's workers also choose actions, as in distributed PPO"
     table = document_table(identity, title, rows, texts)
     answer = speedup_answer(timing, theirs[-1]["workers"], theirs[-1]["speedup"])
-    answered = Answered(heading, answer, with_hosts(table, hosts, texts + 1, _HOSTS), figures)
+    answered = Answered(heading, answer, with_hosts(table, hosts, texts + 1, _HOSTS), figures, regime=timing.regime)
+    audit = experiments["D4.audit"]
+    share = fitted_share(audit, documents)
+    answered = replace(answered, fitted=tuple(tenths(amdahl.speedup(row["workers"], share)) for row in theirs))
     if name == "speed":
-        return replace(answered, notes=(_PROGRAMS,) if "speedup, PyTorch" in table.columns else ())
-    return replace(answered, drawing="speedup", omits=("steps/s",))
+        finding = sentences.speedup_finding(audit, documents, timing, theirs[-1]["workers"])
+        limit = sentences.speedup_limit(timing, theirs[-1]["workers"])
+        notes = (_PROGRAMS,) if "speedup, PyTorch" in table.columns else ()
+        return replace(answered, finding=finding, limit=limit, notes=notes)
+    finding = sentences.scaling_finding(audit, documents)
+    return replace(answered, finding=finding, limit=_SCALING_LIMIT, drawing="speedup", omits=("steps/s",))
 
 
 def convergence(experiments: Experiments, documents: Documents, records: RecordSet) -> Answered:
@@ -149,8 +153,20 @@ def convergence(experiments: Experiments, documents: Documents, records: RecordS
         title += "; the last two rows share their runs"
     table = document_table("convergence", title, rows)
     answer = convergence_answer(experiment, documents, learning, stated[1])
-    notes = (_ONE_RUN_OR_MANY,) if WITHIN_SEEDS in figures.values() else ()
-    return Answered("Convergence", answer, table, figures, notes, drawing="learning-over-steps")
+    difference = learning.estimates.of("ppo.steps_difference", stated[1]["cell"], stated[0]["cell"])
+    saving = difference.scaled(-1) if difference else None
+    finding = sentences.convergence_finding(saving, experiments["D4.c3"].parameters["reported_saving"])
+    limit = sentences.convergence_limit(saving)
+    return Answered("Convergence", answer, table, figures, drawing="learning-over-steps", finding=finding, limit=limit)
+
+
+def _row_with_lists(stacked: Cells, time: Estimate, share: Estimate | None) -> Cells:
+    """The row of Ray's trajectories as lists of small arrays, with the reported figures of the row `stacked`."""
+    cells: Cells = {heading: cell if heading.endswith("reported") else NOTHING for heading, cell in stacked.items()}
+    cells["communication"] = "trajectories as lists"
+    cells["ms, Ray"] = inline_cell(time, 2)
+    cells["% of a round, Ray"] = inline_cell(share, 2, 100)
+    return cells | verdict_cells(not_judged("the document names no format"))
 
 
 def communication(experiments: Experiments, documents: Documents, records: RecordSet) -> Answered:
@@ -170,12 +186,18 @@ def communication(experiments: Experiments, documents: Documents, records: Recor
         rows.append(cells | verdict_cells(share.verdict, _SHARES.get(share.verdict.kind, "")))
     *parts, total = shares
     title = f"Communication in a round of distributed PPO, with {total.workers} workers and {_STEPS[total.regime]}"
-    hosts = [Timing(records, total.regime).hosts(f"mpi-{total.workers}")] * len(rows)
+    timing = Timing(records, total.regime)
+    lists = f"torch-ray-lists-{total.workers}"
+    if as_lists := transfer(timing, lists, ("trajectories",), as_share=False):
+        rows.append(_row_with_lists(rows[1], as_lists, transfer(timing, lists, ("trajectories",), as_share=True)))
+    hosts = [timing.hosts(f"mpi-{total.workers}")] * len(rows)
     table = with_hosts(document_table("communication", title, rows), hosts, 1, _HOSTS)
     quantity = "communication share" if total.regime == "as_is" else "emulated communication share"
     figures = {(quantity, part.label): part.verdict for part in parts}
     answer = communication_answer(records, times[-1], total)
-    return Answered("Communication", answer, table, figures)
+    finding = sentences.communication_finding(times, as_lists)
+    limit = sentences.communication_limit(documents, total.workers)
+    return Answered("Communication", answer, table, figures, finding=finding, limit=limit, regime=total.regime)
 
 
 def document_tables(experiments: Experiments, documents: Documents, records: RecordSet) -> list[Answered]:

@@ -85,8 +85,10 @@ def phases(record: Record) -> Phases:
 
 
 def shown_regime(records: RecordSet, workers: int) -> str:
-    """Native cost where every worker has a core. The quick profile has only emulated steps."""
-    return "as_is" if workers <= records.usable_cores and not is_quick(records.plan) else "wait"
+    """Steps that compute where every worker has a core, and else steps that sleep. The quick profile emulates both."""
+    if is_quick(records.plan):
+        return "busy" if records.runs.keys() >= {"busy.serial", f"busy.mpi-{workers}"} else "wait"
+    return "as_is" if workers <= records.usable_cores else "wait"
 
 
 class Timing(Family):
