@@ -12,6 +12,7 @@ expected, 2 on bad input, 130 after Ctrl-C.
 from __future__ import annotations
 
 import fcntl
+import io
 import json
 import os
 import subprocess
@@ -19,7 +20,7 @@ import sys
 import textwrap
 import time
 from collections.abc import Callable, Iterator
-from contextlib import chdir, contextmanager
+from contextlib import chdir, contextmanager, redirect_stdout
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -262,7 +263,9 @@ def execute(
     chosen = list(filter(task.chosen, stages))
     first = [early(stage) for stage in chosen if stage.study in headline or stage.control]
     later = due - {run.record for stage in first for run in stage.runs}
-    for_claims = task.serving_claims(chosen) if claim_budget else chosen
+    for_claims = task.serving_claims(chosen)
+    if not claim_budget or all(stage.control for stage in for_claims):
+        for_claims = chosen
     context = [stage for stage in chosen if stage not in for_claims]
 
     def has_due_runs(part: list[Stage]) -> bool:
@@ -289,7 +292,8 @@ def execute(
             write_plan()
             progress.close()
             show_verdicts(task)
-        execution.run_stages(context, due, progress)
+        if context:
+            execution.run_stages(context, due, progress)
         progress.close()
         if execution.postponed and not task.is_quick:
             print(postponed_text(execution))
@@ -369,19 +373,21 @@ def open_claims_of(task: Task) -> OpenClaims:
     return dict(json.loads(_output_of_report(task, "--open-claims")))
 
 
-def _report_part(task: Task, finished: str, *options: str) -> None:
+def _report_part(task: Task, finished: str, with_claims: bool) -> None:
     """Writes the report so far. Only its opening answers are printed, because the run ends with the final tables."""
-    answers = _output_of_report(task, *options).partition("\n\n")[0]
+    with redirect_stdout(io.StringIO()) as printed:
+        report(replace(task, only=()), with_claims=with_claims)
+    answers = printed.getvalue().partition("\n\n")[0]
     print(f"\n{answers}\n\n{finished}\nreport: {task.output}/report.html")
     print("You may stop here with Ctrl-C. The same command continues later.\n", flush=True)
 
 
 def report_headline(task: Task) -> None:
-    _report_part(task, "The PPO document's tables are ready. More repetitions and the claims follow.", "--tables-only")
+    _report_part(task, "The PPO document's tables are ready. More repetitions and the claims follow.", with_claims=False)
 
 
 def report_verdicts(task: Task) -> None:
-    _report_part(task, "The verdicts are ready. The remaining runs serve no claim.")
+    _report_part(task, "The verdicts are ready. The remaining runs serve no claim.", with_claims=True)
 
 
 def _name_failures(failures: dict[str, str]) -> None:

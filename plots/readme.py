@@ -12,6 +12,7 @@ import sys
 from pathlib import Path
 
 from experiments import freeze
+from experiments.planning.quick import SEEDS_STUDY
 from experiments.running.freshness import read_json, write_whole
 from plots.pages import front_page, manual, quick
 from plots.pages.answers import tally_table, tally_text
@@ -76,6 +77,7 @@ def front_page_parts() -> dict[str, str]:
     headline = front_page.first_training(_STOPWATCH)
     return {
         "text: quick": f"```text\n{front_page.quick_output(quick.REFERENCE)}\n```\n",
+        "text: saving": part_text(Paragraph(front_page.study_findings(REFERENCE.with_name(SEEDS_STUDY)))),
         "short: stopwatch": part_text(whole_runs.table(headline), whole_runs.command(headline)),
         "short: libraries": part_text(front_page.libraries_table(COMPARE_SAMPLES)),
     }

@@ -55,7 +55,7 @@ from plots.verdicts.export import verdict_data
 from prl.records import void_timings
 
 ROOT = Path(__file__).resolve().parent.parent
-_NOT_IN_THE_TERMINAL = ("steps/s,", "ms,", "final return,", "minutes,", "verdict", "reason")
+_NOT_IN_THE_TERMINAL = ("steps/s,", "ms, Ray with", "final return,", "minutes,", "verdict", "reason")
 _PRINTED_MISMATCHES = 3
 
 

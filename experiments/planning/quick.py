@@ -16,6 +16,8 @@ QUICK = "quick"
 # The study that reproduces the PPO document's tables, and the study that has the grid.
 TABLES_STUDY = "ppo"
 GRID_STUDY = "workers"
+# The study that repeats the convergence table with many seeds.
+SEEDS_STUDY = "ppo_seeds"
 # The study and the group of the headline, which is one whole training in every exact mode.
 STOPWATCH_STUDY = "stopwatch"
 HEADLINE_GROUP = "cheetah"

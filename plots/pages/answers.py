@@ -42,10 +42,10 @@ def tally_text(material: Material) -> str:
     counts = Counter(claim.verdict.kind for claim in stated)
     verdicts = listed([f"{counts[kind]} {kind.value}" for kind in Kind if counts[kind]])
     tested = sum(claim.id in material.tested for claim in stated)
-    return (
-        f"**The documents' {len(stated)} claims:** {verdicts}. "
-        f"This run tested {tested or 'none'} of them on new data, with today's criteria frozen beforehand."
-    )
+    freshness = f"This run tested {tested} of them on new data, under criteria that were frozen beforehand."
+    if not tested:
+        freshness = "None is a test on new data, because today's criteria were not frozen for this run."
+    return f"**Verdicts on the documents' {len(stated)} claims:** {verdicts}. {freshness}"
 
 
 def amended_link(claims: Iterable[Judged], amendments: Amendments) -> Link:

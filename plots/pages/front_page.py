@@ -10,6 +10,7 @@ from experiments.running.digest_check import check_digests
 from plots.figures.canvas import open_canvas
 from plots.figures.drawing import GREY, mode_colour
 from plots.pages import manual, quick
+from plots.pages.outline import findings
 from plots.pages.standard.groups import Group, groups_of
 from plots.pages.standard.stopwatch import draw_median_return, use_logarithmic_seconds
 from plots.pages.stopwatch import screen_blocks, timed_trainings
@@ -68,6 +69,13 @@ def first_training(stopwatch: Path) -> Group:
     run = gather(stopwatch / "records")
     (study,) = run.only
     return groups_of(run.records, study)[0]
+
+
+def study_findings(stored: Path) -> str:
+    """The sentences that open the page of a study that is stored by itself."""
+    run = gather(stored / "records")
+    (study,) = run.studies
+    return " ".join(findings(study.outline, study.name, run.estimates)) if study.outline else ""
 
 
 def document_table(table: Table) -> Table:

@@ -22,7 +22,7 @@ from plots.verdicts.material import Material
 TITLE = "Parallel reinforcement learning, measured"
 FINDINGS_TITLE = "Further findings"
 _LEGEND = "A close verdict is so narrow that another run may change it. A claim marked † depends on the machine."
-_UNTESTED = "One marked ‡ had its criterion amended, and has not been tested on unseen seeds since."
+_UNTESTED = "One marked ‡ had its criterion amended, and this run is no fresh test of today's criterion."
 
 
 def earlier_release(material: Material) -> list[Block]:

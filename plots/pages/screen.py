@@ -24,15 +24,17 @@ from plots.verdicts.material import Material
 
 # The output is limited to 80 lines, of which `make reproduce` prints two itself.
 _LINES = 78
-_ONLY_ON_THE_PAGE = ("steps/s,", "ms,", "final return,", "verdict", "reason")
+_ONLY_ON_THE_PAGE = ("steps/s,", "ms, Ray with", "final return,", "verdict", "reason")
 
 
 def _reported_blocks(material: Material) -> list[Block]:
+    # The quick profile's output must fit one screen, so it leaves the milliseconds to its page.
+    omitted = (*_ONLY_ON_THE_PAGE, "ms,") if is_quick(material.records.plan) else _ONLY_ON_THE_PAGE
     blocks: list[Block] = []
     for answered in answered_tables_of(material, TABLES_STUDY):
         if answered.heading in THREE_TABLES:
             title = answered.table.title.replace("Training speed", answered.heading)
-            table = replace(answered.table.without(*_ONLY_ON_THE_PAGE), title=f"PPO document: {title}")
+            table = replace(answered.table.without(*omitted), title=f"PPO document: {title}")
             blocks += without_empty_rows([table]) or [Paragraph(f"PPO document: {answered.heading} was not measured.")]
     return blocks
 

@@ -14,15 +14,15 @@ from plots.tables.document_table import answer_sentence, sound
 from plots.verdicts import Kind, judge_above
 from prl.statistics import Estimate
 
-_STEPS = {"as_is": "native steps", "busy": "CPU-bound emulated steps", "wait": "sleeping steps"}
+_STEPS = {"as_is": "native steps", "busy": "CPU-bound emulated steps", "wait": "steps that sleep"}
 _BESIDE_REPORTED = {Kind.REFUTED: "which is less than", Kind.CONFIRMED: "which is more than"}
 
 
 def speedup_finding(audit: Experiment, documents: Documents, timing: Timing, workers: int) -> str:
     counts = listed([str(count) for count in audit.parameters["amdahl_fit"]])
     text = (
-        f"A serial share of {percent(fitted_share(audit, documents), 1)} explains the PPO document's speedups with "
-        f"{counts} workers; with {workers} it reports {reported_speedups(documents)[workers]}, and here, "
+        f"A serial share of {percent(fitted_share(audit, documents), 1)} explains the PPO document's own speedups with "
+        f"{counts} workers; it reports {reported_speedups(documents)[workers]} with {workers} workers, and here, "
         f"with {_STEPS[timing.regime]},"
     )
     gains = {"Ray reaches": timing.speedup(f"torch-ray-{workers}"), "prl reaches": timing.speedup(f"mpi-{workers}")}
@@ -34,7 +34,7 @@ def speedup_limit(timing: Timing, workers: int) -> str:
     if runs := timing.seeds(f"torch-ray-{workers}"):
         causes = []
         if workers > timing.records.usable_cores:
-            causes.append(f"having only {timing.records.usable_cores} of the {workers} cores that its workers need")
+            causes.append(f"the cores ({timing.records.usable_cores} for {workers} workers)")
         if not any("gpu" in run for run in runs):
             causes.append("learning on a CPU")
         if causes:
@@ -50,7 +50,7 @@ def scaling_finding(audit: Experiment, documents: Documents) -> str:
     errors = {workers: abs(amdahl.speedup(workers, share) / gain - 1) for workers, gain in reported.items()}
     *_, second, outlier = sorted(errors, key=errors.__getitem__)
     return (
-        f"Amdahl's law with a serial share of {percent(share, 1)} gives the reported speedups within "
+        f"Amdahl's law with a serial share of {percent(share, 1)} gives the reported speedups within about "
         f"{percent(errors[second], 1)}, except with {outlier} workers, where they imply a share of "
         f"{percent(amdahl.serial_share(outlier, reported[outlier]))}."
     )
@@ -63,7 +63,10 @@ def convergence_finding(saving: Estimate | None, reported: float) -> str:
         return f"The reported saving of {whole(reported)} steps has no valid measurement here."
     beside = _BESIDE_REPORTED.get(judge_above(saving, reported).kind, "which does not rule out")
     steps = inline(whole(saving.value), whole_interval(saving))
-    return f"Over {saving.n} seeds, four workers save a mean of {steps} steps, {beside} the reported {whole(reported)}."
+    return (
+        f"Over {saving.n} seeds, the mean saving with four workers is {steps} steps, {beside} the reported "
+        f"{whole(reported)}."
+    )
 
 
 def convergence_limit(saving: Estimate | None) -> str:

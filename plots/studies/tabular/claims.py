@@ -99,9 +99,9 @@ def judge_d0_c3(experiment: Experiment, documents: Documents, tabular: Tabular) 
     if large_gain:
         experiment = replace(experiment, parameters=experiment.parameters | {"line": large_gain})
     speed = judge_d1_c1(experiment, documents, tabular)
-    combine = by_parts if large_gain else all_of
+    combine = by_parts if large_gain and same.kind is Kind.CONFIRMED else all_of
     claim = replace(speed, verdict=combine([same, speed.verdict]), evidence=(bits, *speed.evidence))
-    if claim.verdict.kind is Kind.MIXED and same.kind is Kind.CONFIRMED:
+    if claim.verdict.kind is Kind.MIXED:
         return replace(claim, note=f"Partitioning is exact, but two threads are less than {large_gain:g} times as fast here.")
     return claim
 
