@@ -71,7 +71,8 @@ def test_the_first_page_chooses_among_the_modes_that_the_run_chose_among():
 def test_thresholds_are_those_of_the_claims():
     for study in load_studies():
         thresholds = {one.threshold for group in study.questions.values() for one in group} - {None}
-        assert thresholds <= {experiment.parameters.get("line") for experiment in study.experiments}
+        lines = {experiment.parameters.get(key) for experiment in study.experiments for key in ("line", "large_gain")}
+        assert thresholds <= lines
 
 
 def test_the_plan_notes_whether_the_budget_or_an_answer_ended_a_question(tmp_path):

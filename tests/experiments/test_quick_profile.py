@@ -87,6 +87,13 @@ def test_only_the_smoke_profile_lacks_the_grid_and_only_the_quick_one_has_the_cu
     assert any(map(is_in_curve, names)) == (profile == QUICK)
 
 
+@pytest.mark.parametrize(("cores", "workers"), [(7, set()), (8, {1, 4, 8}), (16, {1, 2, 4, 8, 16})])
+def test_the_documents_tables_get_whole_rounds_of_steps_that_compute_where_they_fit(cores, workers):
+    runs = [run for run in planned_runs(cores) if run.cell.regime == "busy"]
+    assert {run.cell.workers for run in runs} == workers
+    assert all(value_of("--steps-per-round", run.arguments) == "2048" for run in runs)
+
+
 def test_a_row_of_the_grid_has_stored_steps_until_its_settings_change(tmp_path, monkeypatch):
     cell = studies_of_profile(STUDIES, QUICK, 2)[1].plan(model_build())["cells"]["workers.grid_sac-pipelined-2"]
     changed = cell | {"options": cell["options"] | {"gamma": "0.9"}}

@@ -62,3 +62,24 @@ def test_later_replicates_follow_the_three_tables(tmp_path):
     with mock.patch("experiments.running.execution.Child", FinishedChild):
         execute(task, lambda task: seen.extend(load_records(task.records).runs[cell.name]))
     assert (seen, list(load_records(task.records).runs[cell.name])) == ([1], [1, 2, 3])
+
+
+def test_the_verdicts_are_settled_and_shown_before_the_rows_that_serve_no_claim(tmp_path):
+    ppo = study_named("ppo")
+    serial = next(cell for cell in ppo.cells if cell.name == "as_is.serial")
+    cells = [replace(serial, name=name, group=name, headline_replicates=0) for name in ("context", "claim")]
+    study = replace(ppo, cells=(*cells, serial), serves_claims={"context": False})
+    task = small_task(tmp_path, [], [study], launches=1, budget_factor=1)
+    seen = []
+
+    def look(task):
+        seen.append(set(load_records(task.records).runs))
+        return {}
+
+    with mock.patch("experiments.running.execution.Child", FinishedChild):
+        execute(task, show_headline=look, open_claims=look, show_verdicts=look)
+        assert seen == [{serial.name}, {serial.name, "claim"}, {serial.name, "claim"}]
+        assert "context" in load_records(task.records).runs
+        seen.clear()
+        execute(task, show_headline=look, show_verdicts=look)
+        assert seen == []

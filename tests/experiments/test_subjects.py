@@ -125,6 +125,7 @@ def test_without_a_namespace_of_its_own_ray_still_connects_only_to_loopback(tmp_
     trace = ["strace", "-f", "--seccomp-bpf", "-e", "trace=connect", "-o", tmp_path / "trace"]
     modes = {
         "ray": "--workers 2 --weights put",
+        "ray --trajectories lists": "--workers 2",
         "ray-vector": "--workers 2",
         "serial": "--envs 2",
         "processes": "--workers 2",
@@ -142,7 +143,8 @@ def test_without_a_namespace_of_its_own_ray_still_connects_only_to_loopback(tmp_
     assert found and all(ipaddress.ip_address(four or six).is_loopback for four, six in found)
     assert "htons(53)" not in calls  # no name is looked up, whichever address the resolver has
 
-    ray, vector, serial, processes = (json.loads((tmp_path / mode).read_text()) for mode in modes)
+    ray, lists, vector, serial, processes = (json.loads((tmp_path / mode).read_text()) for mode in modes)
+    assert lists["final_evaluation"] == ray["final_evaluation"]
     assert ray["counts"] == serial["counts"] == {"rounds": 2, "environment_steps": 800}
     assert serial["final_evaluation"] == processes["final_evaluation"] == vector["final_evaluation"]
     assert serial["seconds"]["collect"] > 800 * 100e-6

@@ -1,10 +1,12 @@
 """The first page's opening sentences say no more than the intervals and the tables below them."""
 
 import re
+from types import SimpleNamespace
 
 import pytest
 
-from plots.pages.answers import fastest_sentence, figures_sentence, tally_table
+from plots.estimates.checks import bound_faults
+from plots.pages.answers import fastest_sentence, figures_sentence, tally_table, tally_text
 from plots.pages.headline import Answered
 from plots.readme import with_tables
 from plots.render.blocks import Row, Table
@@ -65,3 +67,16 @@ def test_the_tally_counts_amended_criteria_and_verdicts_that_they_changed():
         ("refuted", "1", "0", "0", "0"),
         ("all", "3", "1", "2", "1"),
     ]
+
+
+@pytest.mark.parametrize(("tested", "count"), [({"D0.c1", "D4.f1"}, ["1"]), (set(), [])])
+def test_the_tally_counts_only_stated_claims_that_were_frozen_as_tested(tested, count):
+    kinds = {"D0.c1": Kind.CONFIRMED, "D0.c2": Kind.CONFIRMED, "D0.c3": Kind.REFUTED, "D4.f1": Kind.CONFIRMED}
+    claims = [Judged(name, "", Verdict(kind), "", ()) for name, kind in kinds.items()]
+    assert re.findall(r"\d+", tally_text(SimpleNamespace(claims=claims, tested=tested))) == ["3", "2", "1", *count]
+
+
+@pytest.mark.parametrize(("speedup", "fails"), [(1.05, False), (1.3, False), (2.0, True)])
+def test_a_single_timing_fails_its_check_only_beyond_the_scatter_of_pairs(speedup, fails):
+    single = Estimate(speedup, float("nan"), float("nan"), 1)
+    assert bool(bound_faults(single, gain(1.02, 1.02))) == fails

@@ -1,6 +1,6 @@
 """The README's excerpt of a quick run, its picture, and the page that it sends the reader to."""
 
-from math import nan
+from dataclasses import replace
 
 import pytest
 from matplotlib.figure import Figure
@@ -8,7 +8,6 @@ from program import ROOT
 
 from experiments.freeze import amendment_entries
 from plots import report
-from plots.estimates.checks import bound_faults
 from plots.pages import front_page, overview, quick
 from plots.pages.grid import grid_of
 from plots.pages.grid_summary import largest_transfer_sentence
@@ -16,7 +15,6 @@ from plots.pages.standard import stopwatch
 from plots.records import load_records
 from plots.render.blocks import Row, Table
 from plots.render.text import Link
-from prl.statistics import Estimate
 
 
 @pytest.fixture(scope="module")
@@ -41,12 +39,30 @@ def test_the_terminal_names_the_largest_share_of_communication(redrawn):
     assert sentence and sentence in " ".join(printed.split())
 
 
-def test_the_stored_quick_run_fails_only_the_check_that_its_notes_admit():
-    # The run is kept as it came out, since repeating it until no timing strays would select for luck.
-    failed = [estimate for estimate in quick.quick_material(quick.REFERENCE).estimates if estimate.faults]
-    assert {estimate.subject for estimate in failed} == {"workers.grid_python-serial-shards"}
-    for estimate in failed:
-        assert list(estimate.faults) == bound_faults(estimate, Estimate(estimate.bound, nan, nan, 1))
+def test_todays_quick_run_prints_80_lines_and_its_page_names_whichever_checks_failed(redrawn):
+    printed, page = redrawn
+    # `make reproduce` adds two lines.
+    assert len(printed.splitlines()) <= 78
+    failed = [estimate.id for estimate in quick.quick_material(quick.REFERENCE).estimates if estimate.faults]
+    assert ("Failed checks" in page) == bool(failed)
+    assert all(name in page for name in failed)
+
+
+@pytest.mark.parametrize(
+    ("row", "speedup", "fails"),
+    [("control", 1.04, False), ("serial-shards", 1.2, False), ("control", 1.2, True), ("threads-2", 2.2, True)],
+)
+def test_noise_fails_no_check_of_the_quick_run_and_an_impossible_speedup_does(row, speedup, fails):
+    material = quick.quick_material(quick.REFERENCE)
+    planted = f"workers.grid_cheetah-{row}"
+    runs = {cell: runs for cell, runs in material.records.runs.items() if cell.startswith("workers.grid_cheetah")}
+    for cell, launches in runs.items():
+        # Equal timings in many launches leave an interval of no width.
+        speed = speedup if cell == planted else 1.0
+        runs[cell] = dict.fromkeys(range(1, 7), launches[1] | {"steps_per_second": speed})
+    estimates = replace(material, records=replace(material.records, runs=runs)).estimates
+    assert {estimate.subject for estimate in estimates if estimate.faults} == ({planted} if fails else set())
+    assert (f"grid_cheetah-{row}" in str(quick.failed_check_blocks(estimates))) == fails
 
 
 @pytest.mark.parametrize("claim", ["a claim†", "a claim†‡"])

@@ -127,7 +127,7 @@ def test_the_limit_of_four_workers(mode, collection_share, cores, limit) -> None
 
 
 def test_every_mode_of_the_stored_grid_has_its_speedup_over_its_limit() -> None:
-    records = load_records(ROOT / "results/machines/amd-epyc-avx2-2-cores.tar.xz")
+    records = load_records(ROOT / "tests/released/5e01ed61/quick.tar.xz")
     grid = grid_of(records)
     _, table = mode_limit_tables(records)
     shares = {row.cells[0]: row.cells[1:] for row in table.rows}

@@ -68,7 +68,7 @@ def test_pages_tables_verdicts_and_the_readme_show_the_moved_estimates_and_other
         assert number(speedup["value"]) in (after / name).read_text()
     best = next(row for name, row in rows.items() if name.endswith(":fastest"))
     successor = rows[f"{best['comparison']}:{best['subject'].removeprefix('workers.')}/native-serial"]
-    for text in ((after / "report.md").read_text(), with_tables("<!-- text: answers -->\n<!-- end -->", after)):
+    for text in ((after / "findings.md").read_text(), with_tables("<!-- text: answers -->\n<!-- end -->", after)):
         assert f"{number(successor['value'])} [{successor['low']:.2f}," in text
 
     claims = [json.loads((folder / "verdicts.json").read_text())["claims"] for folder in (before, after)]

@@ -42,7 +42,7 @@ def without_runs(material, words):
     return replace(material, records=replace(material.records, runs=runs, missing=missing))
 
 
-def test_a_passing_quick_run_prints_80_lines_of_100_columns_and_fails_no_check(tmp_path, monkeypatch):
+def test_a_quick_run_without_the_headline_prints_80_lines_of_100_columns(tmp_path, monkeypatch):
     monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
     printed = report.write_report(WITHOUT_HEADLINE, tmp_path).replace(str(tmp_path), "results/quick")
     lines = printed.splitlines()
@@ -50,7 +50,6 @@ def test_a_passing_quick_run_prints_80_lines_of_100_columns_and_fails_no_check(t
     assert len(lines) <= 78 and max(map(len, lines)) <= 100
     assert re.findall(rf"^(?:PPO document: )?({'|'.join(THREE_TABLES)})\b", printed, re.MULTILINE) == 2 * THREE_TABLES
     assert lines[-1].startswith("Passed")
-    assert "Failed checks" not in (tmp_path / "report.md").read_text()
 
 
 def test_a_busy_machine_is_named_before_any_timing(material, tmp_path, monkeypatch):

@@ -12,7 +12,7 @@ from plots.estimates.measured import Measured
 from plots.pages.amendments import amendments_page
 from plots.pages.not_run import not_run_blocks, without_empty_rows
 from plots.pages.outline import PLACE, Outline, findings, outlines
-from plots.pages.overview import overview_blocks
+from plots.pages.overview import findings_page
 from plots.pages.study import build_page
 from plots.pages.verdict_table import deciding_evidence, reason_cell, with_reason_column
 from plots.render.blocks import (
@@ -131,6 +131,6 @@ def test_a_failure_keeps_its_reason_and_an_empty_section_loses_its_heading():
 
 
 @pytest.mark.parametrize("study", ["workers"])
-def test_the_first_page_has_the_figure_of(material, study):
+def test_the_page_of_further_findings_has_the_figure_of(material, study):
     figure = Figure(outlines()[study].figure, b"", "", "")
-    assert figure in overview_blocks(material, {}, {figure.name: figure})
+    assert figure in findings_page(material, {figure.name: figure})

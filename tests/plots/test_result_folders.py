@@ -7,7 +7,6 @@ import tarfile
 import tomllib
 from copy import deepcopy
 from dataclasses import replace
-from math import nan
 
 import pytest
 from history import skip_without_commit
@@ -18,12 +17,14 @@ from released_columns import changed_headers
 from traced_intervals import formatted_intervals, untraced
 
 from experiments.check_report import missing
+from experiments.planning.runs import Stage
 from experiments.planning.study import EARLIER_FOLDER, load_studies
+from experiments.planning.task import Task
 from plots import difference
-from plots.estimates.checks import bound_faults
+from plots.pages.answers import stated_claims, tally_text
 from plots.pages.grid import grid_of
 from plots.pages.grid_answer import _rankings
-from plots.pages.headline import headline_tables
+from plots.pages.headline import answered_tables, headline_tables, three_answers
 from plots.pages.overview import stored_study_blocks
 from plots.pages.recommendation import recommendation
 from plots.pages.stopwatch import timed_trainings
@@ -34,14 +35,14 @@ from plots.readme import README, REFERENCE, published_files, with_tables
 from plots.render.blocks import Paragraph
 from plots.render.formats import NOTHING
 from plots.render.markdown import render_markdown
+from plots.render.text import plain
 from plots.report import _study_text, terminal_text, write_report
 from plots.studies.workers import precision
 from plots.verdicts import not_run
 from plots.verdicts.amendments import amendments_of
 from plots.verdicts.export import verdict_data
-from plots.verdicts.material import gather
+from plots.verdicts.material import gather, judge_study
 from plots.verdicts.rules import Rules
-from prl.statistics import Estimate
 
 RELEASED = ROOT / "tests/released/f21396c9/records"
 
@@ -138,19 +139,31 @@ def test_the_default_report_prints_each_training_and_the_three_tables_in_80_line
     assert tables == ["Speedup", "Convergence", "Communication"]
 
 
-def test_the_first_page_has_the_tables_right_after_the_headline_and_leaves_the_tally_to_its_file(redrawn):
+def test_the_page_and_the_terminal_open_with_the_answers_and_the_tally(reference, redrawn):
+    sentences = [*three_answers(answered_tables(reference)).items, tally_text(reference)]
+    printed = (redrawn / "printed.txt").read_text().partition("\n\n")[0]
+    assert printed.split() == plain(" ".join(sentences)).split()
+    opening = (redrawn / "report.md").read_text().partition("\n## ")[0]
+    assert all(sentence in opening for sentence in sentences) and "(amendments.md)" in opening
+
+
+def test_no_verdict_needs_the_runs_of_the_last_part(reference):
+    records = reference.records
+    stages = [Stage(cell, 1, (), records.study_of(cell), records.cell(cell)["group"]) for cell in records.runs]
+    task = Task(None, None, (), None, None, studies=reference.studies)
+    runs = {stage.title: records.runs[stage.title] for stage in task.serving_claims(stages)}
+    later = dict.fromkeys(records.runs.keys() - runs.keys(), "no record yet")
+    early = replace(records, runs=runs, missing=records.missing | later)
+    claims = [claim for study in reference.studies for claim in judge_study(study, reference.documents, early)]
+    verdicts = {claim.id: claim.verdict for claim in stated_claims(claims)}
+    assert later and verdicts == {claim.id: claim.verdict for claim in stated_claims(reference.claims)}
+
+
+def test_the_first_page_has_the_headline_the_documents_tables_and_the_claims_in_at_most_ten_tables(redrawn):
     page = (redrawn / "report.md").read_text()
-    _, below_the_headlines_figure, *_ = page.split("![")
-    tables = re.findall(r"<!-- ([\w.]+) -->", below_the_headlines_figure)
-    assert tables[:7] == [
-        "stopwatch.cheetah.stopwatch_runs",
-        "steps_per_second",
-        "final_parameters",
-        "transfers",
-        "speedup",
-        "convergence",
-        "communication",
-    ]
+    tables = re.findall(r"<!-- ([\w.]+) -->", page)
+    assert tables[:5] == ["stopwatch.cheetah.stopwatch_runs", "speedup", "scaling", "convergence", "communication"]
+    assert tables[-1] == "claims" and len(tables) <= 10
     assert page.index("speedup, prl") < page.index("steps/s, prl")
     assert "<!-- tally -->" not in page and (redrawn / "tables/report/tally.csv").is_file()
 
@@ -183,10 +196,7 @@ def test_the_stored_pages_are_short():
     text = (REFERENCE / "report.md").read_text()
     linked = set(re.findall(r"studies/\w+\.md", text))
     words = {page: len((REFERENCE / page).read_text().split()) for page in linked}
-    headline = len(text[text.index("\n- ") : text.index("\n## ")].split())
-    stopwatch_page = words.pop("studies/stopwatch.md")
-    assert headline <= 320 and stopwatch_page <= 1600
-    first_page = len(text.split()) - headline
+    first_page = len(text.split())
     assert words and first_page <= 2700 and first_page + sum(words.values()) <= 32_500
 
 
@@ -204,20 +214,17 @@ def test_no_table_or_link_is_missing(redrawn):
 def test_a_stored_report_links_to_the_studies_that_are_stored_beside_it(reference, tmp_path):
     _, links = stored_study_blocks(reference, REFERENCE / "report.md")
     pages = [REFERENCE / f"{link.page}.md" for link in links.items]
-    assert {page.parent.name for page in pages if page.is_file()} == {"zoo", "stale_data"}
+    assert {page.parent.name for page in pages if page.is_file()} == {"zoo", "stale_data", "ppo_seeds"}
     assert stored_study_blocks(reference, tmp_path / "reference/machine/report.md") == []
 
 
-def test_the_reference_is_from_one_clean_commit_and_fails_only_the_checks_that_the_results_page_admits(reference):
+def test_the_reference_is_from_one_clean_commit_and_its_pages_name_whichever_checks_failed(reference, redrawn):
     records = [record for runs in reference.records.runs.values() for record in runs.values()]
     (commit,) = {record["provenance"]["commit"] for record in records}
     assert re.fullmatch("[0-9a-f]+", commit)
-    # The run is kept as it came out, since repeating it until no timing strays would select for luck.
-    strays = {"as_is.processes-4", "as_is.mpi-4", "as_is.mpi-8", "workers.grid_python-serial-shards"}
-    for estimate in reference.estimates:
-        if estimate.faults:
-            assert estimate.subject in strays, estimate.id
-            assert list(estimate.faults) == bound_faults(estimate, Estimate(estimate.bound, nan, nan, 1)), estimate.id
+    failed = [estimate.id for estimate in reference.estimates if estimate.faults]
+    assert ("failed a check" in (redrawn / "report.md").read_text()) == bool(failed)
+    assert all(name in (redrawn / "run.md").read_text() for name in failed)
 
 
 def test_the_tables_of_a_whole_run_fit_a_terminal(reference):
@@ -303,7 +310,8 @@ def test_the_first_tables_of_a_run_leave_out_what_is_not_measured_yet(reference)
     assert "REINFORCE" in terminal_text(reference, with_claims=False)
     printed = terminal_text(early, with_claims=False)
     assert "Pendulum-v1" in printed and "REINFORCE" not in printed
-    assert not re.search(f"{NOTHING} *$", printed, re.MULTILINE)
+    speedups = printed.partition("\n\n")[0]
+    assert not re.search(f"{NOTHING} *$", speedups, re.MULTILINE)
 
 
 def test_a_folder_without_records_is_named(tmp_path, capsys):

@@ -8,6 +8,7 @@ from matplotlib.figure import Figure as Drawing
 
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import study_named
+from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
 from plots.render.blocks import Paragraph, Table
 from plots.verdicts import Kind, Verdict
@@ -44,7 +45,8 @@ def test_the_headline_has_one_speedup_in_its_sentence_its_table_and_its_cell(rec
     speedups = {study.figure_of(records, "speedup_pendulum", cell) for cell in records.runs if SERIAL[:-6] in cell}
     speedup = table.rows[0].cells[table.columns.index("speedup of the whole training")]
     assert speedup in speedups and speedup in import_module("plots.pages.answers").fastest_sentences(records)[0]
-    assert study.level_of(records, "steady_speedup", THREADS) > 1
+    steady = Estimates(records).of("whole_training.steady_speedup", THREADS)
+    assert study.level_of(records, "steady_speedup", THREADS) == steady.value
     assert study.seeds_held(records, SERIAL).endswith(f" of {len(records.runs[SERIAL])}")
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +21,8 @@ from plots.studies.communication.meetings import meetings_table
 from plots.verdicts import Kind
 
 STUDY = next(study for study in load_studies() if study.name == "communication")
+# The earlier criteria, which the amendments still apply.
+BOTH_REMEDIES = replace(STUDY, experiments=tuple(replace(one, parameters=one.parameters | {"remedies": []}) for one in STUDY.experiments))
 
 
 @pytest.mark.parametrize("workers", (2, 4))
@@ -80,7 +83,7 @@ def kinds(moving: dict[str, float], oversubscribed: str = "", exchanges: dict[st
         }
     plan = {**STUDY.plan(Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())), "machine": synthetic.MACHINE}
     records = RecordSet(plan=plan, calibration={}, runs=runs, missing={}, optimum=None)
-    return {claim.id: claim.verdict.kind for claim in section_of(STUDY).judge(STUDY, load_documents(), records)}
+    return {claim.id: claim.verdict.kind for claim in section_of(STUDY).judge(BOTH_REMEDIES, load_documents(), records)}
 
 
 def test_both_halves_of_a_claim_decide_it() -> None:
@@ -149,7 +152,7 @@ def test_rarer_meetings_are_told_apart_by_first_passage_and_by_what_they_have_se
 def test_a_saving_that_waiting_undoes_confirms_nothing(waiting: float, kind: Kind) -> None:
     seconds = {"every-1": (0.08, 0), "every-8": (0.01, 0), "ranks-central": (0.01, 0), "ranks-free": (0.005, waiting)}
     runs = {f"communication.timing-{cell}": dict.fromkeys(range(1, 7), record(*spent)) for cell, spent in seconds.items()}
-    claim, _ = section_of(STUDY).judge(STUDY, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
+    claim, _ = section_of(STUDY).judge(BOTH_REMEDIES, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
     assert claim.verdict.kind is kind
 
 
@@ -184,5 +187,20 @@ def test_an_unclear_transfer_ratio_names_waiting_as_its_reason() -> None:
     steady = {"every-1": (0.08, 0), "every-8": (0.01, 0), "ranks-central": (0.01, 0.1)}
     runs = {f"communication.timing-{cell}": dict.fromkeys(range(6), record(*spent)) for cell, spent in steady.items()}
     runs["communication.timing-ranks-free"] = {launch: record(0.008 + 0.002 * launch, 0) for launch in range(6)}
-    claim, _ = section_of(STUDY).judge(STUDY, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
+    claim, _ = section_of(STUDY).judge(BOTH_REMEDIES, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
     assert claim.verdict.kind is Kind.INCONCLUSIVE and "waiting" in claim.note
+
+
+@pytest.mark.parametrize(
+    ("first", "asynchrony", "kind"),
+    [(2, 0.5, Kind.CONFIRMED), (0.5, 2, Kind.CONFIRMED), (2, 0, Kind.CONFIRMED), (0.5, 0.5, Kind.REFUTED), (0.5, 0, Kind.INCONCLUSIVE)],
+)
+def test_one_remedy_confirms_a_claim_and_only_both_refute_it(first: float, asynchrony: float, kind: Kind) -> None:
+    """Each remedy multiplies the speed and divides the overhead by its gain. One with a gain of 0 was not run."""
+    gains = {"every-1": 1, "every-8": first, "synchronous": 1, "asynchronous": asynchrony}
+    launches = {f"communication.link-{cell}": record(0.01, 0.1 / gain) | {"steps_per_second": gain} for cell, gain in gains.items() if gain}
+    forms = {"direct": 1.0, "fp16": 1 / first}
+    launches["hosts.exchanges-1g-0"] = {"exchanges": [{"form": form, "workers": 2, "seconds": [time] * 4} for form, time in forms.items()]}
+    runs = {cell: dict.fromkeys(range(1, 7), launch) for cell, launch in launches.items()}
+    claims = section_of(STUDY).judge(STUDY, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
+    assert [claim.verdict.kind for claim in claims] == [kind, kind]

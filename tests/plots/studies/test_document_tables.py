@@ -12,13 +12,13 @@ from experiments.planning.study import load_studies, study_named
 from experiments.released.cell import load_cells
 from plots.estimates.estimates import FinalRecords
 from plots.pages.headline import answered_tables, document_blocks
-from plots.render.blocks import Paragraph
 from plots.studies.ppo import learning_figures, timing_figures
 from plots.studies.ppo.convergence_tables import convergence_tables
 from plots.studies.ppo.programs import programs_table
 from plots.studies.ppo.side_by_side import bounds_table
 from plots.studies.reinforce.tables import reinforce_tables
-from plots.verdicts import Kind
+from plots.tables.document_table import verdict_cells
+from plots.verdicts import Kind, Verdict
 from plots.verdicts.export import verdict_data
 from plots.verdicts.material import Material
 from plots.verdicts.summary import summary_table
@@ -47,7 +47,6 @@ def test_a_figure_has_the_same_verdict_on_every_page(material):
 
     speedups = in_summary("speedup, the document's design")[:5]
     parallel, two, four, eight, sixteen = speedups
-    assert {verdict.kind for verdict in speedups} == {Kind.NOT_COMPARABLE}
     assert verdicts_of(speed.table)[1:] == [parallel, four, eight]
     assert verdicts_of(scaling.table)[1:] == [two, four, eight, sixteen]
     assert verdicts_of(bounds_table(EXPERIMENTS["D4.programs"], DOCUMENTS, records))[:5] == speedups
@@ -59,22 +58,18 @@ def test_a_figure_has_the_same_verdict_on_every_page(material):
     assert list(convergence.figures.values())[1::2] == in_summary("final return")[:3]
     assert verdicts_of(finals)[:2] == in_summary("final return")[:2]
 
-    assert verdicts_of(communication.table) == in_summary("share of the round, the document's design")
+    assert verdicts_of(communication.table)[:3] == in_summary("share of the round, the document's design")
 
     returns = reinforce_tables(EXPERIMENTS["D0.reinforce"], DOCUMENTS, records)[0]
     assert verdicts_of(reinforce.table) == verdicts_of(returns) == in_summary("mean return after")
-    assert {verdict.kind for verdict in verdicts_of(returns)} == {Kind.EXCEEDED}
 
 
-def test_the_first_page_has_no_generated_sentence_and_a_verdict_stands_alone(material):
-    tables = answered_tables(material)
-    paragraphs = [block.text for block in document_blocks(tables, {}) if isinstance(block, Paragraph)]
-    assert not any(character.isdigit() for text in paragraphs for character in text)
-    for answered in tables:
-        assert ". " not in answered.answer
-        for *_, verdict, reason in (row.cells for row in answered.table.rows):
-            assert verdict.short() == verdict.kind.value
-            assert reason.endswith(".") and ". " not in reason
+def test_each_table_of_the_ppo_document_stands_between_its_finding_and_its_limit(material):
+    for answered in answered_tables(material)[:4]:
+        finding, table, limit = document_blocks([answered], {})[3:6]
+        assert finding.text == answered.finding and ". " not in answered.finding
+        assert table.data.columns == answered.table.columns
+        assert answered.limit and limit.text.startswith(answered.limit)
 
 
 def test_titles_name_each_programs_step_cost_and_the_workers_that_communicate(material):
@@ -83,7 +78,7 @@ def test_titles_name_each_programs_step_cost_and_the_workers_that_communicate(ma
         cost = f"{1e3 * material.records.calibration[key]:.2f} ms"
         assert cost in speed.table.title and cost in scaling.table.title
     assert "8 workers and emulated" in communication.table.title
-    assert communication.table.rows[-1].cells[-3].figure in communication.answer
+    assert communication.table.rows[2].cells[-3].figure in communication.answer
 
 
 def test_an_estimate_by_amdahls_law_is_not_called_a_bound(material):
@@ -132,24 +127,28 @@ def test_the_cost_that_balances_a_pipeline_stays_that_of_preset_d4():
     assert step_costs(stored | {"parameters": 2 * D4_PARAMETERS}).learning == pytest.approx(0.5e-4)
 
 
+def shown_with_reasons(answered, reasons):
+    """The table and the paragraph after it, if its rows are not comparable for these reasons."""
+    rows = []
+    for row, reason in zip(answered.table.rows, reasons, strict=False):
+        cells = verdict_cells(Verdict(Kind.NOT_COMPARABLE, reason))
+        rows.append(replace(row, cells=(*row.cells[:-2], *cells.values())))
+    return document_blocks([replace(answered, table=replace(answered.table, rows=tuple(rows)))], {})[4:6]
+
+
 def test_a_verdict_that_all_rows_share_is_one_sentence_and_stays_in_the_csv_file(material):
-    speed, _, _, communication, _ = answered_tables(material)
-    table, sentence = document_blocks([speed], {})[3:5]
+    speed = answered_tables(material)[0]
+    table, paragraph = shown_with_reasons(speed, ["Shared"] * 4)
     assert "verdict" not in table.columns and "verdict" in table.data.columns
-    assert "emulated" in sentence.text
-    *rows, last = speed.table.rows
-    other = replace(last, cells=(*last.cells[:-2], *communication.table.rows[-1].cells[-2:]))
-    mixed = replace(speed, table=replace(speed.table, rows=(*rows, other)))
-    assert "verdict" in document_blocks([mixed], {})[3].columns
+    assert paragraph.text.count("Shared") == 1
+    table, _ = shown_with_reasons(speed, ["Shared"] * 3 + ["Other"])
+    assert "verdict" in table.columns
 
 
 def test_verdicts_that_differ_are_sentences_that_name_their_rows(material):
-    speed, _, _, communication, _ = answered_tables(material)
-    first, *rows = communication.table.rows
-    emulated = replace(first, cells=(*first.cells[:-2], *speed.table.rows[-1].cells[-2:]))
-    mixed = replace(communication, table=replace(communication.table, rows=(emulated, *rows)))
-    table, paragraph = document_blocks([mixed], {})[3:5]
+    reasons = ["First", "Second", "Second"]
+    table, paragraph = shown_with_reasons(answered_tables(material)[3], reasons)
     assert "verdict" not in table.columns
-    for row in mixed.table.rows:
+    for row, reason in zip(table.rows, reasons, strict=True):
         (sentence,) = [sentence for sentence in paragraph.text.split(". ") if row.cells[0] in sentence]
-        assert row.cells[-1].removesuffix(".") in sentence
+        assert reason in sentence

@@ -171,10 +171,18 @@ def test_the_section_has_its_tables_and_figures() -> None:
 @pytest.mark.parametrize(("field", "kind"), [({}, Kind.INCONCLUSIVE), ({"disagreement_of": "weights"}, Kind.REFUTED)])
 def test_a_disagreement_that_includes_the_normaliser_decides_nothing(field: dict[str, str], kind: Kind) -> None:
     records = records_of(5.0)
-    for cell in ("ring", "apart"):
+    for cell in ("unclipped-ring", "unclipped-apart"):
         for record in records.runs[f"gossip.learning-{cell}"].values():
             record["configuration"]["hyperparameters"] = {"normalise_observations": True}
             record |= field
             assert math.isfinite(disagreement_over_run(record)) == bool(field)
+    (claim,) = section_of(STUDY).judge(STUDY, load_documents(), records)
+    assert claim.verdict.kind is kind
+
+
+@pytest.mark.parametrize(("failing", "kind"), [("ring", Kind.CONFIRMED), ("unclipped-ring", Kind.REFUTED)])
+def test_only_the_rows_without_gradient_clipping_decide(failing: str, kind: Kind) -> None:
+    records = records_of(0.5)
+    records.runs[f"gossip.learning-{failing}"] = dict.fromkeys(range(1, 11), learning_record("gossip", 0.5, reaches=False))
     (claim,) = section_of(STUDY).judge(STUDY, load_documents(), records)
     assert claim.verdict.kind is kind

@@ -41,6 +41,8 @@ COST_SECONDS = 280e-6
 # The model machine does not run the document's own program, so prl stands in for it.
 ON_PRL = load_experiments()
 ON_PRL = ON_PRL | {"D0.c1": replace(ON_PRL["D0.c1"], parameters=ON_PRL["D0.c1"].parameters | {"ours_decides": True})}
+# D0.c7 has its earlier criterion here, which judges the runs.
+ON_PRL["D0.c7"] = replace(ON_PRL["D0.c7"], parameters=ON_PRL["D0.c7"].parameters | {"cannot_hold": ""})
 Runs = dict[str, dict[int, dict[str, Any]]]
 
 
@@ -201,7 +203,7 @@ def test_verdicts_on_a_known_machine(runs: Runs) -> None:
     assert float(speedup.measured) == pytest.approx(4 / (1 + model.IMBALANCE), rel=0.01)
     assert (claims["D0.c1"].verdict.kind, claims["D0.c1"].decided_by) == (Kind.CONFIRMED, "blocking")
     assert claims["D0.c2"].verdict.kind is Kind.CONFIRMED
-    assert claims["D0.c2"].decided_by == "sampling: blocking, W = 4; gradients: native cost, W = 2"
+    assert claims["D0.c2"].decided_by == "sampling: native cost, W = 2; gradients: native cost, W = 2"
     assert claims["D0.c7"].verdict.kind is not Kind.CONFIRMED  # the model's returns do not depend on the environments
     rows = time_rows(TABLE, DOCUMENTS, record_set(runs, load_profile("default")))
     by_place = {(row.regime, row.definition["cell"]): row for row in rows}
@@ -250,7 +252,7 @@ def test_number_of_environments_decides_by_return_and_spread(runs: Runs, gain: f
             runs[f"reinforce.{cell}"][seed] = {**run, "curve": curve, "final_evaluation": final}
     assert judged(runs)["D0.c7"].verdict.kind is kind  # by the earlier criterion, which the amendments still apply
     control = judge_study(study_named("reinforce"), DOCUMENTS, record_set(runs, load_profile("default")))[-1]
-    assert (control.verdict.kind, control.verdict.open_cells) == (Kind.NOT_COMPARABLE, set())
+    assert (control.verdict.kind, control.verdict.open_cells) == (Kind.REFUTED, set())
     assert {row.verdict.reason for row in control.evidence[1:] if row.n} == {"control"}
 
 

@@ -139,7 +139,7 @@ def test_claims_about_ray_are_decided_by_ray_whatever_mpi_does():
     assert claims["D4.c6"].evidence[-1].measured == "60 %"
 
 
-@pytest.mark.parametrize(("cores", "kind"), [(2, Kind.REFUTED), (3, Kind.CONFIRMED)], ids=str)
+@pytest.mark.parametrize(("cores", "kind"), [(2, Kind.REFUTED), (3, Kind.MIXED)], ids=str)
 def test_vector_processes_count_only_with_a_core_for_their_main_process(cores, kind):
     speeds = {"loop": 900, "parallel": 1100, "ray": 1000}
     records = records_of({f"as_is.torch-{form}-2": launch(speed) for form, speed in speeds.items()}, cores)
@@ -187,3 +187,16 @@ def test_only_a_learner_on_a_gpu_refutes_that_communication_is_the_main_limit(ha
     launches = {"wait.torch-single": launch(250, steps=250), "wait.torch-ray-16": launch(2000, weights=0.1) | hardware}
     claims = {claim.id: claim for claim in judge_claims(EXPERIMENTS, DOCUMENTS, records_of(launches))}
     assert claims["D4.c6"].verdict.kind is kind
+
+
+@pytest.mark.parametrize(
+    ("loop", "processes", "kind"),
+    [(1100, 900, Kind.MIXED), (1100, 1100, Kind.CONFIRMED), (900, 900, Kind.REFUTED), (1020, 900, Kind.INCONCLUSIVE)],
+)
+def test_each_form_of_parallel_ppo_is_judged_where_it_has_its_cores(loop, processes, kind):
+    launches = {"as_is.torch-loop-2": launch(loop), "as_is.torch-ray-2": launch(1000)}
+    launches |= {"wait.torch-parallel-4": launch(processes), "wait.torch-ray-4": launch(1000)}
+    records = records_of(launches)
+    loops = records.runs["as_is.torch-loop-2"]
+    loops.update({number: launch(loop + 10 * (-1) ** number) for number in loops})
+    assert judge_claims(EXPERIMENTS, DOCUMENTS, records)[0].verdict.kind is kind

@@ -29,7 +29,7 @@ SEEDS = 5
 
 
 def record(cell: TabularCell, seed: int, **changes: Any) -> dict[str, Any]:
-    """As the runner would write it, of a machine on which 2 workers are 1.5 times as fast, subsets are off by a quarter
+    """As the runner would write it, of a machine on which 2 workers are 1.7 times as fast, subsets are off by a quarter
     of the largest value and N waiting agents N times as fast."""
     noise = random.Random(f"{cell.name} {seed}").uniform(0.99, 1.01)
     options = dict(cell.options)
@@ -51,7 +51,7 @@ def record(cell: TabularCell, seed: int, **changes: Any) -> dict[str, Any]:
                 "robbins_monro": "hold",
             },
         },
-        "updates_per_second": noise * 2e7 * (1.5 if cell.workers > 1 else 1.0),
+        "updates_per_second": noise * 2e7 * (1.7 if cell.workers > 1 else 1.0),
         "optimum": {"largest_value": 4.0, "own_bias": 1.0 if printed else 0.0},
         "error": noise if printed else 0.0 if exact else 0.02 * noise,
         "own_error": 0.02 * noise,
@@ -124,7 +124,7 @@ def test_verdicts_on_a_known_machine(runs: dict[str, dict[int, dict[str, Any]]])
         "D1.c5": Kind.CONFIRMED,
     }
     ratio = next(e for e in claims["D1.c1"].evidence if e.verdict.kind is Kind.CONFIRMED)
-    assert abs(float(ratio.measured) - 1.5) < 0.03
+    assert abs(float(ratio.measured) - 1.7) < 0.03
     by_what = {(e.where, e.what.partition(" (")[0]): e for e in claims["D1.c3"].evidence}
     assert abs(float(by_what["waiting steps", "seconds of 1 agent / of 8"].measured) - 8.0) < 0.2
     assert by_what["no step cost", "seconds of 1 agent / of 8"].verdict.kind is Kind.NOT_JUDGED  # two cores
@@ -196,3 +196,10 @@ def test_tables_hold_every_cell_once(runs: dict[str, dict[int, dict[str, Any]]])
         assert all(len(row.cells) == len(table.columns) for row in table.rows)
     assert agents.rows[2].cells[2] == "4 (oversubscribed)"
     assert agents.rows[6].cells[2] == "4"
+
+
+@pytest.mark.parametrize(("gain", "kind"), [(1.1, Kind.MIXED), (1.8, Kind.CONFIRMED)])
+def test_exact_partitioning_needs_a_large_gain_too(runs: dict[str, dict[int, dict[str, Any]]], gain: float, kind: Kind) -> None:
+    cell, serial = "tabular.speed-model-partition-threads-2", runs["tabular.speed-model-serial"]
+    faster = {n: run | {"updates_per_second": gain * serial[n]["updates_per_second"]} for n, run in runs[cell].items()}
+    assert judged(runs | {cell: faster})["D0.c3"].verdict.kind is kind
