@@ -10,6 +10,7 @@ from experiments.running.digest_check import check_digests
 from plots.figures.canvas import open_canvas
 from plots.figures.drawing import GREY, mode_colour
 from plots.pages import manual, quick
+from plots.pages.outline import findings
 from plots.pages.standard.groups import Group, groups_of
 from plots.pages.standard.stopwatch import draw_median_return, use_logarithmic_seconds
 from plots.pages.stopwatch import screen_blocks, timed_trainings
@@ -20,12 +21,12 @@ from plots.render.terminal import blocks_for_terminal
 from plots.verdicts.material import Material, gather
 
 _KNOWN_LIBRARIES = ("Stable-Baselines3", "CleanRL")
-_ONLY_IN_THE_REPORT = ("steps/s,", "ms,", "final return,", "verdict", "reason")
+_ONLY_IN_THE_REPORT = ("steps/s,", "ms, Ray with", "final return,", "verdict", "reason")
 _SOURCES = {"PyTorch": "PyTorch and Ray, run here", "Ray": "PyTorch and Ray, run here", "prl": "prl, run here"}
 _TITLES = {
     "speedup": "Speedup over one process",
     "convergence": "Convergence: environment steps until the return stays above -200",
-    "communication": "Communication: per cent of a training iteration of distributed PPO, with 8 workers",
+    "communication": "Communication in a training iteration (round) of distributed PPO, with 8 workers",
 }
 _SEED_ROWS = ("serial", "all-reduce", "pipelined", "asynchronous", "Stable-Baselines3")
 
@@ -70,11 +71,21 @@ def first_training(stopwatch: Path) -> Group:
     return groups_of(run.records, study)[0]
 
 
+def study_findings(stored: Path) -> str:
+    """The sentences that open the page of a study that is stored by itself."""
+    run = gather(stored / "records")
+    (study,) = run.studies
+    return " ".join(findings(study.outline, study.name, run.estimates)) if study.outline else ""
+
+
 def document_table(table: Table) -> Table:
     """A source document's table, whose title says what was measured and whose headings say by whom."""
     short = table.without(*_ONLY_IN_THE_REPORT)
     if table.id not in _TITLES:
         return short
+    if table.id == "communication":
+        # It has two units, which its headings must keep.
+        return replace(short, title=_TITLES[table.id])
     sources = [column.rpartition(", ")[2] for column in short.columns]
     return replace(short, title=_TITLES[table.id], columns=tuple(_SOURCES.get(source, source) for source in sources))
 
