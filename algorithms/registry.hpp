@@ -23,7 +23,7 @@
 namespace prl {
 
 using RuleSetting = std::variant<PpoSetting, A2cSetting, VtraceSetting, DqnSetting, ReinforceSetting, SacSetting,
-                                 TrpoSetting, IppoSetting, MappoSetting, QLearningSetting, SarsaSetting>;
+                                 TrpoSetting, IppoSetting, MappoSetting, TdQLearningSetting, TdSarsaSetting>;
 
 // What a rule needs of collecting beside plain rollouts.
 struct CollectionNeeds {

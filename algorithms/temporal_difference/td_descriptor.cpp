@@ -46,8 +46,8 @@ std::vector<SettingField> fields_of(TdSetting& setting) {
           schedule_field("epsilon", setting.epsilon, "constant:E, or linear:A:B:STEPS by the steps of the whole run")};
 }
 
-Descriptor describe(const QLearningSetting& setting) { return describe_table("q-learning", setting); }
+Descriptor describe(const TdQLearningSetting& setting) { return describe_table("q-learning", setting); }
 
-Descriptor describe(const SarsaSetting& setting) { return describe_table("sarsa", setting); }
+Descriptor describe(const TdSarsaSetting& setting) { return describe_table("sarsa", setting); }
 
 }  // namespace prl

@@ -24,10 +24,10 @@ namespace prl {
 
 class TdLearner final : public Learner {
  public:
-  TdLearner(const NetworkLayout& layout, const QLearningSetting& setting, const LearnerPlan& plan,
+  TdLearner(const NetworkLayout& layout, const TdQLearningSetting& setting, const LearnerPlan& plan,
             const LearnerStorage& storage)
       : TdLearner(layout, setting, plan, storage, /*on_policy=*/false) {}
-  TdLearner(const NetworkLayout& layout, const SarsaSetting& setting, const LearnerPlan& plan,
+  TdLearner(const NetworkLayout& layout, const TdSarsaSetting& setting, const LearnerPlan& plan,
             const LearnerStorage& storage)
       : TdLearner(layout, setting, plan, storage, /*on_policy=*/true) {}
 

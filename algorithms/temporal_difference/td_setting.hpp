@@ -14,11 +14,11 @@ struct TdSetting {
   std::string epsilon = "linear:1:0.1:100000";  // algorithms/tabular/epsilon_schedule.hpp
 };
 
-struct QLearningSetting : TdSetting {};
-struct SarsaSetting : TdSetting {};
+struct TdQLearningSetting : TdSetting {};
+struct TdSarsaSetting : TdSetting {};
 
 std::vector<SettingField> fields_of(TdSetting& setting);
-Descriptor describe(const QLearningSetting& setting);
-Descriptor describe(const SarsaSetting& setting);
+Descriptor describe(const TdQLearningSetting& setting);
+Descriptor describe(const TdSarsaSetting& setting);
 
 }  // namespace prl
