@@ -198,12 +198,14 @@ std::string why_not_for_table(const std::string& option) {
   }
   if (option == "--episode-limit") return "a table from rollouts has no --episode-limit: give --max-episode-steps";
   if (option == "--look-every") return "a table from rollouts has no --look-every: give --evaluate-every, in rounds";
+  if (option == "--env-arg") return "--env-arg is for Python environments: give --env gym:ID or py:FILE:CALLABLE";
+  if (option == "--envs") return "the agents of a built-in task have no --envs: give --agents, or --experience rollouts";
+  if (option == "--evaluate-every") return "the agents of a built-in task have no rounds: give --look-every, in steps";
   if (option == "--agents") return "a table from rollouts has no --agents: give --envs";
   if (has_option(Training::kTableOfBuiltInTask, option)) return needs_built_in_task(option);
   if (has_option(Training::kTableFromRollouts, option)) {
     return fmt::format(
-        "prl train has no option '{}' for a table with this experience: it belongs to learning from rollouts, which "
-        "--experience rollouts chooses",
+        "prl train has no option '{}' for a table, unless it learns from rollouts: give --experience rollouts",
         option);
   }
   if (!has_option(Training::kNetwork, option)) return "";

@@ -23,7 +23,10 @@ from prl.table_policy import TablePolicy
 # What writes the format that a suffix stands for.
 _OTHER_FORMATS = {
     **dict.fromkeys((".onnx", ".ort"), "torch.onnx.export(policy.to_torch(), (observations,), FILE) with onnxscript"),
-    **dict.fromkeys((".pt", ".pth", ".ckpt", ".pkl"), "torch.save(policy.to_torch(), FILE), or torch.onnx.export"),
+    **dict.fromkeys(
+        (".pt", ".pth", ".ckpt", ".pkl"),
+        "torch.onnx.export, or torch.save(policy.to_torch(), FILE), which loads with weights_only=False",
+    ),
     **dict.fromkeys((".jit", ".torchscript"), "torch.jit.trace(policy.to_torch(), observations).save(FILE)"),
     ".pt2": "torch.export.save(torch.export.export(policy.to_torch(), (observations,)), FILE)",
     **dict.fromkeys((".npz", ".npy"), "numpy.savez(FILE, **policy.to_torch().state_dict())"),

@@ -37,7 +37,10 @@ class TablePolicy(Policy):
             raise ValueError("the observation's parts do not fit the table")
 
     def state_index(self, observation: Any) -> Any:
-        """The row of an observation, or the rows of a batch as a vector environment gives it. Raises Error."""
+        """The row of an observation, or the rows of a batch: a list, or what a vector environment gives."""
+        is_list = isinstance(observation, list) and not any(map(np.isscalar, observation))
+        if is_list and self._parts[0]["path"]:
+            return np.array([self.state_index(member) for member in observation], np.int64)
         try:
             entries = []
             for part in self._parts:
@@ -83,5 +86,5 @@ class TablePolicy(Policy):
         ]
         if masked:
             lines.append("    values = np.where(mask, values, -np.inf)  # `mask` has a 1 for each legal action.")
-        lines.append("    return int(values.argmax())" + (f" + {first_action}" if first_action else ""))
+        lines.append("    return int(values.argmax())" + (f" {first_action:+}" if first_action else ""))
         return "\n".join(lines)

@@ -93,6 +93,11 @@ def _entry(path: Path, environment: str) -> dict[Any, Any]:
         if isinstance(entries.get(key), dict):
             print(f"{path}: using the entry {key}", file=sys.stderr)
             return dict(entries[key])
+    if environment.startswith("py:"):
+        raise Error(
+            f"it has no entry for {environment}, and no default: name the factory after its entry, such as CartPole "
+            "for CartPole-v1, or give a file with that entry alone"
+        )
     raise Error(f"it has no entry for {environment}, and no {'atari' if atari else 'default'}: give --env, or add one")
 
 

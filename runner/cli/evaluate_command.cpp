@@ -66,6 +66,10 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
     for (const std::string& warning : entry->info().warnings) print_warning(warning);
   }
   for (const std::string& warning : space.check(entry->info(), "the policy")) print_warning(warning);
+  if (policy.network.is_table() && policy.network.masked && !entry->info().masked) {
+    throw UsageError(fmt::format("the table was learned with action masks, and {} gives none: give --env {}", name,
+                                 trained_on(policy)));
+  }
   if (!entry->info().fits(policy.network)) {
     throw UsageError(
         fmt::format("the policy was trained on {} and does not fit {}: {}", trained_on(policy), name,

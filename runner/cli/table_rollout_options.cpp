@@ -14,8 +14,8 @@ namespace prl {
 
 std::string needs_built_in_task(const std::string& option) {
   return fmt::format(
-      "{} is for a built-in task such as Taxi-v4, without --experience rollouts or --workers auto. This run learns its "
-      "table from rollouts: omit that option, and choose among --collect serial, threads, processes and mpi",
+      "{0} needs a built-in task such as Taxi-v4 that does not learn from rollouts: omit {0}. This run learns from "
+      "rollouts, which works with --collect serial, threads, processes and mpi",
       option);
 }
 
@@ -40,6 +40,10 @@ void add_table_rollout_options(CLI::App& command, TrainOptions& options) {
     require(agreement == "none", needs_built_in_task("--agreement " + agreement));
   };
   command.get_option("--agreement")->each(only_none)->description("a table from rollouts takes only none");
+  for (const char* of_networks : {"--network", "--learner-threads", "--shards", "--device"}) {
+    command.get_option(of_networks)->description("not for a table");
+  }
+  command.get_option("--collect")->type_name("serial|threads|processes|mpi");
   add_table_rule_options(command, options.settings);
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstdio>
 
+#include "core/process/warning.hpp"
 #include "envs/runtime/simulator_entry.hpp"
 #include "envs/tabular/registry.hpp"
 #include "parallel/host/topology.hpp"
@@ -69,6 +70,10 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
   check_launched_ranks(configuration.collect, configuration.workers, ranks);
   if (launched_rank() == 0) check_outputs(options);
   if (mode.uses_mpi && launched_ranks() == 0) start_under_mpirun(ranks, arguments, configuration.checkpoint.file);
+  const bool has_few_evaluations = configuration.steps / configuration.look_every < kEvaluationsInARow;
+  if (configuration.stop_at_return && has_few_evaluations && launched_rank() == 0) {
+    print_warning("--stop-at-return needs five evaluations in a row: give more --steps, or a smaller --look-every");
+  }
   double last_line_seconds = monotonic_seconds();
   ContentionReport contention(configuration.workers, mode.uses_mpi);
   const auto tell = [&](const TabularPoint& point) {
@@ -106,6 +111,7 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
   if (options.progress != ProgressStyle::kNone) {
     print_summary(configuration, *result);
     print_return(configuration, *result, final_evaluation);
+    if (configuration.gpu_kernels == GpuKernels::kHost) fmt::print("  kernels     ran on the CPU, and not on a GPU\n");
     contention.print();
     print_files({options.record, options.save_policy, configuration.checkpoint.file});
   }

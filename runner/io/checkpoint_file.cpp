@@ -234,9 +234,10 @@ void CheckpointFile::check_settings(const Json& settings,
                                                               : Json(nullptr);
       const Json there = of_file.value(name, off);
       if (there == value) continue;
+      const char* const more = name == "/steps" ? ", or more --steps than it planned" : "";
       throw UsageError(
-          fmt::format("{} is of another run: its {} is {}, not {}: give the options that it was written with", source_,
-                      setting_in_words(name), value_in_words(there), value_in_words(value)));
+          fmt::format("{} is of another run: its {} is {}, not {}: give the options that it was written with{}", source_,
+                      setting_in_words(name), value_in_words(there), value_in_words(value), more));
     }
   });
 }

@@ -200,7 +200,7 @@ def judge_c6(experiment: Experiment, documents: Documents, records: RecordSet) -
             continue
         verdict = missing or judge_above(explained, parameters["line"])
         if verdict.kind is Kind.REFUTED and parameters.get("refuting_needs_gpu") and not _learned_on_gpu(timing, cell):
-            verdict = Verdict(Kind.NOT_COMPARABLE, "the report learned on a GPU, and learning on a CPU adds to the lost time")
+            verdict = Verdict(Kind.NOT_COMPARABLE, "the document lists a GPU, and learning on a CPU adds to the lost time")
         learned = timing.typical(cell, lambda run: round_seconds(run) * learning_share(run)) * (1 - 1 / workers)
         what = (
             f"communication's part of the time that {workers} {mode_name(cell)} lose against ideal scaling; "

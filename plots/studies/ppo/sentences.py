@@ -22,8 +22,8 @@ def speedup_finding(audit: Experiment, documents: Documents, timing: Timing, wor
     counts = listed([str(count) for count in audit.parameters["amdahl_fit"]])
     text = (
         f"A serial share of {percent(fitted_share(audit, documents), 1)} explains the PPO document's own speedups with "
-        f"{counts} workers; it reports {reported_speedups(documents)[workers]} with {workers} workers, and here, "
-        f"with {_STEPS[timing.regime]},"
+        f"{counts} workers. With {workers} workers, the document reports {reported_speedups(documents)[workers]}. "
+        f"Here, with {_STEPS[timing.regime]},"
     )
     gains = {"Ray reaches": timing.speedup(f"torch-ray-{workers}"), "prl reaches": timing.speedup(f"mpi-{workers}")}
     return answer_sentence(text, gains)
@@ -71,7 +71,7 @@ def convergence_finding(saving: Estimate | None, reported: float) -> str:
 
 def convergence_limit(saving: Estimate | None) -> str:
     if saving and judge_above(saving, 0).kind is Kind.INCONCLUSIVE:
-        return "These seeds cannot tell a small saving from none. The study `ppo_seeds` has more."
+        return "The table has medians. These seeds cannot tell a small saving from none, so `ppo_seeds` runs 100."
     return "The saving holds for our choice of the settings that the document leaves open."
 
 

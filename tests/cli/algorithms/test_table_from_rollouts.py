@@ -58,6 +58,7 @@ def test_the_table_is_that_of_a_numpy_loop_on_the_same_transitions(tmp_path, alg
     np.testing.assert_allclose(policy.table, textbook_table(logs, algorithm, 0.9, 0.3), rtol=1e-5)
     member = LAYOUTS[layout][1]
     assert [policy.state_index(member(state)) for state in range(STATES)] == list(range(STATES))
+    assert policy.state_index([member(7), member(20)]).tolist() == [7, 20]
 
 
 @pytest.mark.parametrize("task", [f"sarsa --env {WORLDS}:Maze", "q-learning --env Taxi-v4 --experience rollouts"])
