@@ -25,10 +25,10 @@ namespace prl {
 class TdLearner final : public Learner {
  public:
   TdLearner(const NetworkLayout& layout, const TdQLearningSetting& setting, const LearnerPlan& plan,
-            const LearnerStorage& storage)
+            LearnerStorage&& storage)
       : TdLearner(layout, setting, plan, storage, /*on_policy=*/false) {}
   TdLearner(const NetworkLayout& layout, const TdSarsaSetting& setting, const LearnerPlan& plan,
-            const LearnerStorage& storage)
+            LearnerStorage&& storage)
       : TdLearner(layout, setting, plan, storage, /*on_policy=*/true) {}
 
   std::span<float> parameters() override { return table_; }

@@ -13,8 +13,8 @@ from prl.measuring.decisions import PRECISION
 from prl.records import COMMAND
 from prl.statistics import Estimate
 
-# A single pair of timings has no interval. Such pairs scatter by about 15 %, so this is nearly three deviations.
-_SINGLE_PAIR_TOLERANCE = 1.5
+# A single pair of timings has no interval. Such pairs scatter by about 15 %, so this is two deviations.
+_SINGLE_PAIR_TOLERANCE = 1.35
 # Workers and the learner read their clocks at slightly different moments.
 _WINDOW_TOLERANCE = 1.02
 _WINDOW_TOLERANCE_SECONDS = 1e-3

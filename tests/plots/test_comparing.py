@@ -102,7 +102,7 @@ def test_a_row_that_fails_a_check_is_marked_and_decides_nothing(change, named):
 
 
 def test_four_workers_on_two_cores_gain_more_than_two_only_if_their_steps_block():
-    records = records_of({"a": [2.05] * 9, "b": [1.9, 2.1, 2.2] * 3}, bound="workers")
+    records = records_of({"a": [2.15] * 9, "b": [1.9, 2.1, 2.2] * 3}, bound="workers")
     assert speedup(records).faults and not speedup(records, "b").faults
     for record in records.runs["mine.a"].values():
         record["configuration"]["step_cost"] = "wait:1ms"

@@ -22,8 +22,8 @@ def speedup_finding(audit: Experiment, documents: Documents, timing: Timing, wor
     counts = listed([str(count) for count in audit.parameters["amdahl_fit"]])
     text = (
         f"A serial share of {percent(fitted_share(audit, documents), 1)} explains the PPO document's own speedups with "
-        f"{counts} workers. With {workers} workers, the document reports {reported_speedups(documents)[workers]}. "
-        f"Here, with {_STEPS[timing.regime]},"
+        f"{counts} workers; with {workers} workers, the document reports {reported_speedups(documents)[workers]}, "
+        f"and here, with {_STEPS[timing.regime]},"
     )
     gains = {"Ray reaches": timing.speedup(f"torch-ray-{workers}"), "prl reaches": timing.speedup(f"mpi-{workers}")}
     return answer_sentence(text, gains)
