@@ -53,6 +53,7 @@ class LocalAgents {
  private:
   void replace_dead_worker(std::uint64_t steps) {
     const std::uint64_t count = agents_.size();
+    if (count == 0) return;
     for (std::uint64_t i = 0; i < count; ++i) agents_[i].stand_in_after((steps + count - 1 - i) / count);
     next_ = steps % count;
   }
