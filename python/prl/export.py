@@ -18,7 +18,7 @@ from prl.output_file import check_output, write_output
 from prl.policy_file import PolicyFile, read_policy_file
 from prl.stored_module import StoredTensor, state_dict_of
 from prl.suite_path import prefer_users_modules
-from prl.table_policy import TablePolicy
+from prl.table_rows import TableRows
 
 # What writes the format that a suffix stands for.
 _OTHER_FORMATS = {
@@ -96,7 +96,7 @@ def main(words: list[str]) -> int:
     metadata = {"format": "pt", "prl": json.dumps(file.header)}
     try:
         if "table_states" in file.header:
-            notes = TablePolicy(file.header, file.tensors).export_notes(str(output))
+            notes = TableRows(file.header).export_notes(str(output))
         else:
             notes = notes_of(Network(file.header, file.tensors), str(output))
     except (ValueError, LookupError, TypeError, AttributeError):

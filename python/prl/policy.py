@@ -6,7 +6,7 @@ import json
 import os
 import warnings
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NoReturn
 
 import numpy as np
 from numpy.typing import ArrayLike
@@ -15,6 +15,7 @@ from prl import network
 from prl.errors import Error
 from prl.observation_parts import MASK_KEYS, flat_mask
 from prl.policy_file import Floats, PolicyFile, read_policy_file
+from prl.table_rows import TableRows
 
 if TYPE_CHECKING:
     from prl.torch_policy import TorchPolicy
@@ -194,6 +195,30 @@ class ModulePolicy(Policy):
         return self._in_torch
 
 
+class TablePolicy(Policy):
+    """`table` is Q as [states, actions], and state_index() gives an observation's row in it."""
+
+    def __init__(self, header: dict[str, Any], tensors: dict[str, Floats], env: Any = None) -> None:
+        super().__init__(header, tensors, env)
+        self.table = tensors["table"]
+        self.state_index = TableRows(header).state_index
+
+    def _heads_and_features(self, observation: Any) -> tuple[Floats, Any]:
+        return self.table[self.state_index(observation)], None
+
+    def _own_mask(self, observation: Any) -> Any:
+        # A table takes no flattened observation in which a mask could stand.
+        return super()._own_mask(observation if isinstance(observation, Mapping) else {})
+
+    def _predict_in_spaces(
+        self, observation: Any, action_mask: ArrayLike | None, rng: np.random.Generator | None
+    ) -> Any:
+        return self._choose(observation, action_mask, rng) + self._env.action_space.start
+
+    def to_torch(self) -> NoReturn:
+        raise Error("a table has no network: torch.from_numpy(policy.table) gives its values")
+
+
 def load_policy(
     path: str | os.PathLike[str], env: Any = None, *, network: Any = None, network_args: Any = None
 ) -> Policy:
@@ -210,8 +235,6 @@ def load_policy(
         raise Error(f"{path} has one of prl's own networks: omit network and network_args")
     try:
         if "table_states" in file.header:
-            from prl.table_policy import TablePolicy  # it imports this module
-
             return TablePolicy(file.header, file.tensors, env)
         return Policy(file.header, file.tensors, env)
     except (ValueError, KeyError, TypeError):

@@ -1,7 +1,7 @@
 """Numbers the members of a discrete observation space, so that each is one row of a table.
 
 The entries of an observation are the digits of its row's index, and the last one changes fastest, as in
-numpy.ravel_multi_index. prl/table_policy.py numbers them in the same way.
+numpy.ravel_multi_index. prl/table_rows.py numbers them in the same way.
 """
 
 from __future__ import annotations
