@@ -37,7 +37,9 @@ def _with_caution(sentence: str, race: Fastest) -> str:
     """Calls the sentence provisional if only a few pairs have put a rival before the baseline."""
     if why_undecided(race) or race.simplest == race.speedup.baseline:
         return sentence
-    return " ".join([sentence, *provisional_sentences(race.speedup.n)])
+    if not provisional_sentences(race.speedup.n):
+        return sentence
+    return f"{sentence.removesuffix('.')} (provisional, from {race.speedup.n} pairs of runs)."
 
 
 def _unranked(group: Group, race: Fastest) -> str:
