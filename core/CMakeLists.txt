@@ -8,4 +8,4 @@ prl_compile_together(prl_core rollouts/rollout_recorder.cpp)
 prl_hot_sources(prl_core policies/action_rows.cpp policies/agents_policy.cpp learner.cpp policies/image_encoder.cpp policies/lstm.cpp numerics/matrix_product.cpp
   policies/mlp_policy.cpp policies/output_head.cpp
   policies/policy_kernel.cpp policies/squashed_policy.cpp policies/state_dependent_noise.cpp stepping/step_cost.cpp
-  numerics/sparse_product.cpp numerics/transpose.cpp)
+  policies/table_policy.cpp numerics/sparse_product.cpp numerics/transpose.cpp)

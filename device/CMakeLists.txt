@@ -31,4 +31,4 @@ endif()
 set_source_files_properties(rollouts/policy_rollout_run.cpp learning/ppo_training_run.cpp PROPERTIES COMPILE_OPTIONS
   $<$<CONFIG:Release>:-O1>)
 prl_hot_sources(prl_device rollouts/policy_rollout_run.cpp learning/ppo_training_run.cpp learning/q_learning_run.cpp
-  stepping/random_step_run.cpp rollouts/rollout_replay.cpp)
+  learning/table_training_run.cpp stepping/random_step_run.cpp rollouts/rollout_replay.cpp)
