@@ -13,6 +13,7 @@ constexpr double kPausePerLostSecond = 200.0;
 // slower.
 constexpr double kHopelessSpeedup = 0.6;
 constexpr double kPausePerLostSecondOfMore = 50.0;
+constexpr double kLongestSpellSeconds = 5.0;
 constexpr double kLongestPauseByAgeSeconds = 60.0;
 // More threads must be this much faster, so that a tie goes to fewer.
 constexpr double kLeastGainOfThreads = 1.02;
@@ -163,11 +164,14 @@ void ThreadTuner::end_trial(const Window& trial) {
   if (wins) {
     // The former choice gets a trial of its own, in case it has lost by chance. That comes soon if it is cheap.
     const double gained_seconds = (speedup - 1) * trial.round_seconds();
-    const double pause = std::max(4 * since_change_.seconds(), kPausePerLostSecondOfMore * gained_seconds);
+    double pause = std::max(4 * since_change_.seconds(), kPausePerLostSecondOfMore * gained_seconds);
+    // The first choice may have been timed only within one slow spell, which also exaggerates the gain.
+    const bool is_doubtful = chosen_at_seconds_ == 0.0 && age_seconds_ < kLongestSpellSeconds;
+    if (is_doubtful && !has_more) pause = 2 * since_change_.seconds();
     next_trial_[chosen_] = age_seconds_ + pause;
-    // Each further gain also adds to what a trial of the most threads would lose.
+    // Each further gain of fewer threads also adds to what a trial of the most threads would lose.
     const ThreadCounts most = within_limit(limit());
-    if (most != chosen_ && most != running_) next_trial_[most] += kPausePerLostSecond * gained_seconds;
+    if (!has_more && most != chosen_) next_trial_[most] += kPausePerLostSecond * gained_seconds;
     chosen_ = running_;
     chosen_at_seconds_ = age_seconds_;
     last_windows_ = {Window{}, trial};

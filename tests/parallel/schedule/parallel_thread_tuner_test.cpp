@@ -132,15 +132,15 @@ class SlowSpells {
 };
 
 // The tuner's speed over that of all cores in the same spells, for rounds like those of PPO on HalfCheetah.
-// In the first `disturbed_rounds`, several threads are a little slower than one.
-double share_in_spells(int cores, int rounds, int disturbed_rounds, unsigned seed) {
+// In the first `disturbed_rounds`, several threads take `disturbance` times as long as one.
+double share_in_spells(int cores, int rounds, int disturbed_rounds, double disturbance, unsigned seed) {
   ThreadTuner tuner(ladder(cores), ladder(cores));
   SlowSpells spells(cores, seed);
   double elapsed = 0.0;
   double with_all_cores = 0.0;
   for (int round = 0; round < rounds; ++round) {
     const auto seconds_of = [&](double serial_seconds, int threads) {
-      if (round < disturbed_rounds && threads > 1) return 1.02 * serial_seconds;
+      if (round < disturbed_rounds && threads > 1) return disturbance * serial_seconds;
       return serial_seconds * (0.1 + 0.9 / threads) * spells.slowdown(threads, elapsed);
     };
     const double collecting = seconds_of(0.1, tuner.threads().collecting);
@@ -153,10 +153,10 @@ double share_in_spells(int cores, int rounds, int disturbed_rounds, unsigned see
 }
 
 // The share that nine runs in ten reach.
-double usual_share_in_spells(int cores, int rounds, int disturbed_rounds) {
+double usual_share_in_spells(int cores, int rounds, int disturbed_rounds, double disturbance = 1.0) {
   std::vector<double> shares(200);
   for (unsigned seed = 0; seed < shares.size(); ++seed) {
-    shares[seed] = share_in_spells(cores, rounds, disturbed_rounds, seed);
+    shares[seed] = share_in_spells(cores, rounds, disturbed_rounds, disturbance, seed);
   }
   std::ranges::sort(shares);
   return shares[shares.size() / 10];
@@ -171,10 +171,12 @@ TEST_CASE("slow spells of single cores cost the tuner little in a short run") {
   }
 }
 
-TEST_CASE("a long run makes up for a disturbed start") {
+TEST_CASE("a short run makes up for a disturbed start") {
   for (const int cores : {2, 8}) {
     CAPTURE(cores);
-    CHECK(usual_share_in_spells(cores, 2000, 3) > 0.93);
+    CHECK(usual_share_in_spells(cores, 184, 3, 1.02) > 0.93);
+    CHECK(usual_share_in_spells(cores, 184, 3, 1.5) > 0.93);
+    CHECK(usual_share_in_spells(cores, 184, 3, 2.5) > 0.9);
   }
 }
 
