@@ -6,16 +6,18 @@
 #pragma once
 
 #include <algorithm>
-#include <numeric>
 #include <span>
 #include <vector>
+
+#include "core/learner.hpp"
 
 namespace prl {
 
 class ConjugateGradient {
  public:
-  ConjugateGradient(std::size_t size, double damping)
-      : damping_(damping), b_(size), x_(size), r_(size), product_(size), p_(size) {}
+  // Within `zeros`, b and every product are 0. Skipping them shortens the sums, which threads cannot divide.
+  ConjugateGradient(std::size_t size, double damping, ParameterRange zeros = {})
+      : damping_(damping), zeros_(zeros), b_(size), x_(size), r_(size), product_(size), p_(size) {}
 
   void start(const float* b) {
     std::copy_n(b, p_.size(), p_.begin());
@@ -31,21 +33,24 @@ class ConjugateGradient {
 
   // Does one iteration, given the product F p.
   void step(const float* product) {
-    for (std::size_t i = 0; i < p_.size(); ++i)
+    double curvature = 0.0;
+    for_each_unknown([&](std::size_t i) {
       product_[i] = static_cast<double>(product[i]) + damping_ * static_cast<double>(p_[i]);
-    const double curvature = std::inner_product(p_.begin(), p_.end(), product_.begin(), 0.0);
+      curvature += static_cast<double>(p_[i]) * product_[i];
+    });
     if (!(curvature > 0.0)) {
       residual_ = 0.0;
       return;
     }
     const double alpha = residual_ / curvature;
-    for (std::size_t i = 0; i < p_.size(); ++i) {
+    double residual = 0.0;
+    for_each_unknown([&](std::size_t i) {
       x_[i] += alpha * static_cast<double>(p_[i]);
       r_[i] -= alpha * product_[i];
-    }
-    const double residual = dot(r_, r_);
-    for (std::size_t i = 0; i < p_.size(); ++i)
-      p_[i] = static_cast<float>(r_[i] + residual / residual_ * static_cast<double>(p_[i]));
+      residual += r_[i] * r_[i];
+    });
+    const double beta = residual / residual_;
+    for_each_unknown([&](std::size_t i) { p_[i] = static_cast<float>(r_[i] + beta * static_cast<double>(p_[i])); });
     residual_ = residual;
   }
 
@@ -54,11 +59,20 @@ class ConjugateGradient {
   double curvature() const { return dot(x_, b_) - dot(x_, r_); }
 
  private:
-  static double dot(const std::vector<double>& a, const std::vector<double>& b) {
-    return std::inner_product(a.begin(), a.end(), b.begin(), 0.0);
+  template <typename Body>
+  void for_each_unknown(const Body& body) const {
+    for (std::size_t i = 0; i < zeros_.begin; ++i) body(i);
+    for (std::size_t i = zeros_.end; i < p_.size(); ++i) body(i);
+  }
+
+  double dot(const std::vector<double>& a, const std::vector<double>& b) const {
+    double sum = 0.0;
+    for_each_unknown([&](std::size_t i) { sum += a[i] * b[i]; });
+    return sum;
   }
 
   double damping_;
+  ParameterRange zeros_;
   std::vector<double> b_;
   std::vector<double> x_;
   std::vector<double> r_;

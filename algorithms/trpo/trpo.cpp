@@ -9,6 +9,15 @@
 #include "core/policies/observation_normaliser.hpp"
 
 namespace prl {
+namespace {
+
+// These parameters lie between the policy's hidden layers and its head.
+ParameterRange hidden_layers_of_value(const NetworkLayout& layout) {
+  if (layout.stacks.size() < 2) return {};
+  return {layout.stacks.back().front().weight_offset, layout.policy_head.weight_offset};
+}
+
+}  // namespace
 
 struct TrpoLearner::Shard {
   Shard(const NetworkLayout& layout, const MinibatchPlan& plan, int epochs, int shard, int total_rows)
@@ -46,7 +55,8 @@ TrpoLearner::TrpoLearner(const NetworkLayout& layout, const TrpoSetting& setting
       sampler_(layout.spec, plan.steps, setting.gamma, setting.gae_lambda),
       minibatches_(samples_, setting.minibatch, setting.epochs, plan.shards.total),
       adam_(layout.parameter_count, {}),
-      solver_(layout.log_std_offset + layout.log_std_count, static_cast<double>(setting.cg_damping)),
+      solver_(layout.log_std_offset + layout.log_std_count, static_cast<double>(setting.cg_damping),
+              hidden_layers_of_value(layout)),
       start_(layout.parameter_count),
       theta_(layout.parameter_count),
       total_rounds_(plan.total_rounds) {
