@@ -17,6 +17,7 @@ from prl.env_host import caller, ending, warn
 from prl.env_host.acting import load_policy, load_step_all
 from prl.env_host.errors import ContractError, explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
+from prl.env_host.mujoco_timers import stop_mujoco_timers
 from prl.env_host.setting import split_words
 from prl.suite_path import prefer_users_modules
 
@@ -161,6 +162,7 @@ def _serve_module_alone() -> None:
 def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack) -> None:
     first_path = list(sys.path)
     batch = make_batch(name, count, arguments, closing)
+    stop_mujoco_timers()
     description = batch.description
     answer(f"D{dataclasses.replace(description, warnings=description.warnings + caller.warnings(name))}")
     if not await_request(b""):
