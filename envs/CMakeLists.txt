@@ -53,7 +53,7 @@ if(prl_mujoco_root)
   add_library(prl_mujoco_headers INTERFACE)
   target_include_directories(prl_mujoco_headers SYSTEM INTERFACE ${prl_mujoco_root}/include)
   target_link_libraries(prl_simulators PRIVATE $<BUILD_INTERFACE:prl_mujoco_headers>)
-  target_sources(prl_simulators PRIVATE mujoco/library.cpp mujoco/mujoco_backend.cpp)
+  target_sources(prl_simulators PRIVATE mujoco/library.cpp mujoco/listed_contacts.cpp mujoco/mujoco_backend.cpp)
   set(hot_mujoco mujoco/mujoco_backend.cpp)
   set_property(SOURCE mujoco/library.cpp PROPERTY COMPILE_DEFINITIONS
     PRL_MUJOCO_LIBRARY="${prl_mujoco_library}"

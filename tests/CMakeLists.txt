@@ -126,7 +126,7 @@ target_compile_definitions(prl_records_folder INTERFACE PRL_GYMNASIUM_RECORDS="$
 
 # The first two instantiate the vectorised loops of headers. What the others test is optimised in its library.
 prl_add_tests(core prl_envs prl_algorithms)
-prl_add_tests(envs prl_simulators prl_tabular prl_records_folder)
+prl_add_tests(envs prl_simulators $<TARGET_NAME_IF_EXISTS:prl_mujoco_headers> prl_tabular prl_records_folder)
 prl_add_tests(algorithms prl_envs prl_algorithms prl_tabular prl_parallel prl_cold_code)
 prl_add_tests(device prl_device prl_algorithms prl_cold_code)
 target_link_libraries(device_tensor_learner_test PRIVATE prl_torch_library)

@@ -2,6 +2,7 @@
 //
 // The environments are divided among the workers, which synchronise after every `sync` steps: after each one, as a
 // vector environment does, or after a rollout. The limit for MuJoCo is a bare loop of mj_step under the same actions.
+// The row plain_model is that loop with Gymnasium's unchanged model, in which MuJoCo searches for contacts.
 #include <benchmark/benchmark.h>
 #include <fmt/format.h>
 
@@ -13,7 +14,7 @@
 #include "benchmarks/micro/support/harness.hpp"
 #include "core/numerics/random.hpp"
 #include "envs/external/python_backend.hpp"
-#include "envs/mujoco/library.hpp"
+#include "envs/mujoco/listed_contacts.hpp"
 #include "envs/mujoco/mujoco_backend.hpp"
 #include "envs/runtime/simulator_entry.hpp"
 #include "parallel/transport/core_share.hpp"
@@ -142,9 +143,9 @@ void step_simulators(benchmark::State& state, const std::string& name, int count
   skip(state, error.what());
 }
 
-void step_bare(benchmark::State& state, const MujocoTask& task) try {
+void step_bare(benchmark::State& state, const MujocoTask& task, bool lists_contacts) try {
   const MujocoLibrary& api = mujoco_library();
-  const auto model = load_mujoco_model(task.model);
+  const auto model = lists_contacts ? load_model_with_listed_contacts(task.model) : load_mujoco_model(task.model);
   const MujocoData data(api.make_data(model.get()), api.delete_data);
   RandomActions actions(mujoco_backend(task).info, 0, 1);
   while (state.KeepRunning()) {
@@ -166,7 +167,9 @@ void register_stepping(const std::string& environment, int workers, int steps, i
 }
 
 void register_all() {
-  benchmark::RegisterBenchmark("simulator/bare/HalfCheetah-v5", step_bare, mujoco_tasks().front())->UseRealTime();
+  benchmark::RegisterBenchmark("simulator/bare/HalfCheetah-v5", step_bare, mujoco_tasks().front(), true)->UseRealTime();
+  benchmark::RegisterBenchmark("simulator/plain_model/HalfCheetah-v5", step_bare, mujoco_tasks().front(), false)
+      ->UseRealTime();
   for (const MujocoTask& task : mujoco_tasks()) register_stepping(std::string(task.name), 1, kRolloutSteps);
   for (const std::string name : {"HalfCheetah-v5", "gym:HalfCheetah-v5", "gym:LunarLander-v3"}) {
     if (is_python_environment(name)) register_stepping(name, 1, kRolloutSteps);

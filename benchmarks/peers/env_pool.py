@@ -60,4 +60,8 @@ def step(arguments: argparse.Namespace) -> Document:
 
 
 if __name__ == "__main__":
-    run_peer("EnvPool", ("envpool", "numpy"), {"step": Work(step, "resets take a step of their own, which is counted")})
+    differences = (
+        "resets take a step of their own, which is counted; in MuJoCo, prl lists the possible contacts in advance "
+        "and skips cameras, lights, sensors and the search for islands, which changes no state"
+    )
+    run_peer("EnvPool", ("envpool", "numpy"), {"step": Work(step, differences)})

@@ -34,6 +34,12 @@ const char* variable_or(const char* name, const char* otherwise) {
                   why, PRL_MUJOCO_VERSION));
 }
 
+[[noreturn]] void refuse_model(std::string_view path, std::string_view why) {
+  throw EnvironmentError(fmt::format(
+      "{} cannot be loaded ({}): run 'make prerequisites', or set PRL_MUJOCO_MODELS to Gymnasium's envs/mujoco/assets",
+      path, why.substr(0, why.find('\n'))));
+}
+
 template <typename Function>
 void look_up(void* library, const char* name, Function& function) {
   function = reinterpret_cast<Function>(dlsym(library, name));
@@ -60,6 +66,16 @@ MujocoLibrary load() {
   look_up(library, "mj_stateSize", api.state_size);
   look_up(library, "mj_getState", api.get_state);
   look_up(library, "mj_setState", api.set_state);
+  look_up(library, "mj_parseXML", api.parse_xml);
+  look_up(library, "mj_compile", api.compile);
+  look_up(library, "mj_deleteSpec", api.delete_spec);
+  look_up(library, "mjs_getError", api.error_of_spec);
+  look_up(library, "mjs_firstElement", api.first_element);
+  look_up(library, "mjs_nextElement", api.next_element);
+  look_up(library, "mjs_delete", api.delete_element);
+  look_up(library, "mjs_asGeom", api.as_geom);
+  look_up(library, "mjs_addPair", api.add_pair);
+  look_up(library, "mjs_setString", api.set_string);
   decltype(&mju_setLogHandler) set_handler = nullptr;
   look_up(library, "mju_setLogHandler", set_handler);
   set_handler(handle_message);
@@ -73,21 +89,34 @@ const MujocoLibrary& mujoco_library() {
   return library;
 }
 
+std::string mujoco_model_path(std::string_view file) {
+  return fmt::format("{}/{}", variable_or("PRL_MUJOCO_MODELS", PRL_MUJOCO_MODELS), file);
+}
+
 std::shared_ptr<const mjModel> load_mujoco_model(std::string_view file) {
+  return load_edited_mujoco_model(file, [](mjSpec& /*spec*/) {});
+}
+
+std::shared_ptr<const mjModel> load_edited_mujoco_model(std::string_view file,
+                                                        const std::function<void(mjSpec&)>& edit) {
   const MujocoLibrary& api = mujoco_library();
-  const std::string path = fmt::format("{}/{}", variable_or("PRL_MUJOCO_MODELS", PRL_MUJOCO_MODELS), file);
-  // mj_loadXML keeps the last model in a global variable.
+  const std::string path = mujoco_model_path(file);
+  // MuJoCo's parser and compiler share global state, such as a cache of assets.
   static std::mutex mutex;
   const std::lock_guard lock(mutex);
   std::array<char, 1024> error{};
   compiling = true;
-  mjModel* model = api.load_xml(path.c_str(), nullptr, error.data(), static_cast<int>(error.size()));
+  const std::unique_ptr<mjSpec, decltype(&mj_deleteSpec)> spec(
+      api.parse_xml(path.c_str(), nullptr, error.data(), static_cast<int>(error.size())), api.delete_spec);
+  mjModel* model = nullptr;
+  if (spec != nullptr) {
+    edit(*spec);
+    model = api.compile(spec.get(), nullptr);
+  }
   compiling = false;
-  if (model != nullptr) return {model, api.delete_model};
-  const std::string_view why = error.data();
-  throw EnvironmentError(fmt::format(
-      "{} cannot be loaded ({}): run 'make prerequisites', or set PRL_MUJOCO_MODELS to Gymnasium's envs/mujoco/assets",
-      path, why.substr(0, why.find('\n'))));
+  if (spec == nullptr) refuse_model(path, error.data());
+  if (model == nullptr) refuse_model(path, api.error_of_spec(spec.get()));
+  return {model, api.delete_model};
 }
 
 }  // namespace prl

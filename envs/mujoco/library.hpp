@@ -6,7 +6,9 @@
 
 #include <mujoco/mujoco.h>
 
+#include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
 
 namespace prl {
@@ -25,12 +27,26 @@ struct MujocoLibrary {
   decltype(&mj_getState) get_state;
   decltype(&mj_setState) set_state;
   decltype(&mj_versionString) version;
+  decltype(&mj_parseXML) parse_xml;
+  decltype(&mj_compile) compile;
+  decltype(&mj_deleteSpec) delete_spec;
+  decltype(&mjs_getError) error_of_spec;
+  decltype(&mjs_firstElement) first_element;
+  decltype(&mjs_nextElement) next_element;
+  decltype(&mjs_delete) delete_element;
+  decltype(&mjs_asGeom) as_geom;
+  decltype(&mjs_addPair) add_pair;
+  decltype(&mjs_setString) set_string;
 };
 
 using MujocoData = std::unique_ptr<mjData, decltype(&mj_deleteData)>;
 
-// Both functions throw EnvironmentError, which says what to install.
+std::string mujoco_model_path(std::string_view file);
+
+// These functions throw EnvironmentError, which says what to install.
 const MujocoLibrary& mujoco_library();
 std::shared_ptr<const mjModel> load_mujoco_model(std::string_view file);
+std::shared_ptr<const mjModel> load_edited_mujoco_model(std::string_view file,
+                                                        const std::function<void(mjSpec&)>& edit);
 
 }  // namespace prl

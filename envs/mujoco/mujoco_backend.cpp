@@ -11,7 +11,7 @@
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/numerics/random.hpp"
 #include "core/rollouts/episode_end.hpp"
-#include "envs/mujoco/library.hpp"
+#include "envs/mujoco/listed_contacts.hpp"
 #include "envs/runtime/owned_arrays.hpp"
 
 namespace prl {
@@ -139,7 +139,7 @@ class MujocoSimulator final : public Simulator {
 }  // namespace
 
 SimulatorBackend mujoco_backend(const MujocoTask& task) {
-  const std::shared_ptr<const mjModel> model = load_mujoco_model(task.model);
+  const std::shared_ptr<const mjModel> model = load_model_with_listed_contacts(task.model);
   const long observed =
       model->nq - task.hidden_positions + model->nv + static_cast<long>(observed_forces(task, *model));
   if (observed != task.observation_size || model->nu != task.action_size) {

@@ -5,8 +5,11 @@
 #include <filesystem>
 #include <fstream>
 #include <numeric>
+#include <set>
 #include <vector>
 
+#include "core/numerics/random.hpp"
+#include "envs/mujoco/listed_contacts.hpp"
 #include "envs/mujoco/mujoco_backend.hpp"
 #include "tests/support/catch2.hpp"
 
@@ -29,7 +32,70 @@ std::vector<float> take(const double*& next, int count) {
   return values;
 }
 
+// A model that steps on, whether or not its body has fallen.
+class Body {
+ public:
+  explicit Body(std::shared_ptr<const mjModel> model)
+      : model_(std::move(model)), data_(api_.make_data(model_.get()), api_.delete_data) {}
+
+  // Returns every step's state and contact forces. A high `speed` throws the body, so that any part may hit the floor.
+  std::vector<double> episode(std::uint64_t seed, double speed) {
+    prl::Rng rng(seed, prl::RandomPurpose::kAction, 0, 0);
+    api_.reset_data(model_.get(), data_.get());
+    std::generate_n(data_->qvel, model_->nv, [&] { return rng.uniform(-speed, speed); });
+    std::vector<double> history;
+    std::vector<double> state(static_cast<std::size_t>(api_.state_size(model_.get(), mjSTATE_INTEGRATION)));
+    for (int step = 0; step < 1000; ++step) {
+      // Actions that last fold the limbs, which may then touch each other.
+      if (rng.below(seed % 2 == 0 ? 5 : 100) == 0) {
+        std::generate_n(data_->ctrl, model_->nu, [&] { return rng.uniform(-1.0, 1.0); });
+      }
+      api_.step(model_.get(), data_.get());
+      api_.compute_contact_forces(model_.get(), data_.get());
+      api_.get_state(model_.get(), data_.get(), state.data(), mjSTATE_INTEGRATION);
+      history.insert(history.end(), state.begin(), state.end());
+      history.insert(history.end(), data_->cfrc_ext, data_->cfrc_ext + 6 * model_->nbody);
+      for (int n = 0; n < data_->ncon; ++n) touched_.emplace(data_->contact[n].geom[0], data_->contact[n].geom[1]);
+    }
+    return history;
+  }
+
+  long pairs_that_touched() const { return std::ssize(touched_); }
+
+ private:
+  const prl::MujocoLibrary& api_ = prl::mujoco_library();
+  std::shared_ptr<const mjModel> model_;
+  prl::MujocoData data_;
+  std::set<std::pair<int, int>> touched_;
+};
+
+void compare_with_plain_models(std::uint64_t episodes) {
+  for (const prl::MujocoTask& task : prl::mujoco_tasks()) {
+    CAPTURE(task.model.data());
+    const auto model = prl::load_model_with_listed_contacts(task.model);
+    // After an upgrade of MuJoCo or Gymnasium, enter it in listed_contacts.cpp and run the hidden case [long].
+    REQUIRE((model->opt.disableflags & mjDSBL_ISLAND) != 0);
+    Body listed(model);
+    Body plain(prl::load_mujoco_model(task.model));
+    for (std::uint64_t seed = 0; seed < episodes; ++seed) {
+      CAPTURE(seed);
+      const double speed = seed % 3 == 0 ? 0.1 : 10.0;
+      const std::vector<double> expected = plain.episode(seed, speed);
+      const std::vector<double> states = listed.episode(seed, speed);
+      REQUIRE(std::ranges::equal(std::as_bytes(std::span(states)), std::as_bytes(std::span(expected))));
+    }
+    // The bodies have fallen, since feet are at most a third of the pairs.
+    CHECK(3 * plain.pairs_that_touched() >= 2 * model->npair);
+  }
+}
+
 }  // namespace
+
+TEST_CASE("Models with listed contacts step bitwise like the plain ones, falls included") {
+  compare_with_plain_models(12);
+}
+
+TEST_CASE("Listed contacts change no bit in 200,000 steps of each model", "[.long]") { compare_with_plain_models(200); }
 
 TEST_CASE("From the same first state, whole episodes have Gymnasium's observations, rewards and ends") {
   for (const prl::MujocoTask& task : prl::mujoco_tasks()) {

@@ -1,5 +1,8 @@
 """Native MuJoCo in the runner. tests/envs/mujoco_test.cpp compares its steps with Gymnasium's."""
 
+from importlib.util import find_spec
+from pathlib import Path
+
 import pytest
 from program import expect_usage_error, run, train, train_beside_slow_worker
 from workloads import MPI, NORMALISE, PROCESSES, THREADS, evaluated
@@ -31,6 +34,44 @@ def test_environments_move_to_faster_workers_unchanged(tmp_path, mode):
     balanced = train_beside_slow_worker(tmp_path, 20, "--env Ant-v5", SHORT, mode, "--step-cost wait:200us")
     assert len(balanced["divisions"]) > 1
     assert balanced["parameters_digest"] == train(tmp_path, "--env Ant-v5", SHORT)["parameters_digest"]
+
+
+def test_a_changed_model_is_simulated_as_it_is_written(tmp_path):
+    original = (Path(find_spec("gymnasium").origin).parent / "envs/mujoco/assets/hopper.xml").read_text()
+
+    def digest_with(addition):
+        (tmp_path / "hopper.xml").write_text(original.replace("</mujoco>", f"{addition}</mujoco>"))
+        models = {"PRL_MUJOCO_MODELS": str(tmp_path)}
+        return train(tmp_path, "--env Hopper-v5", SHORT, environment=models)["parameters_digest"]
+
+    with_listed_contacts = digest_with("")
+    assert digest_with("<!-- This file takes the plain path. -->") == with_listed_contacts
+    # A list of contacts would override this exclusion.
+    assert digest_with('<contact><exclude body1="world" body2="foot"/></contact>') != with_listed_contacts
+
+
+TIMED_ENVIRONMENT = """
+import itertools, gymnasium, mujoco
+
+class Timed(gymnasium.Wrapper):
+    def __init__(self, own_timer):
+        super().__init__(gymnasium.make("InvertedPendulum-v5"))
+        self.own_timer = own_timer
+        if own_timer:
+            mujoco.set_mjcb_time(itertools.count(0.0).__next__)
+
+    def step(self, action):
+        result = super().step(action)
+        assert (self.unwrapped.data.timer[0].duration > 0) == self.own_timer
+        return result
+"""
+
+
+@pytest.mark.parametrize("own_timer", [0, 1])
+def test_only_a_users_own_timer_runs_in_python(tmp_path, own_timer):
+    (tmp_path / "timed.py").write_text(TIMED_ENVIRONMENT)
+    options = f"--env py:timed.py:Timed --env-arg own_timer={own_timer} --envs 2 --steps-per-round 64 --rounds 1"
+    assert train(tmp_path, options)["counts"]["rounds"] == 1
 
 
 def test_a_policy_trained_natively_balances_gymnasiums_pendulum(tmp_path):
