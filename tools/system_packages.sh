@@ -50,6 +50,18 @@ header_found() { # ALTERNATIVES
   return 1
 }
 
+# Box2D has no wheel for later Pythons, and its substitute in requirements.txt compiles an extension.
+readonly kNewestPythonOfBox2d=3.13
+
+box2d_lacks_header() {
+  local python=.venv/bin/python version
+  [[ -x $python ]] || python=$(find_python) || python=${PYTHON:-python3}
+  version=$(version_from "$python" --version)
+  # A Python that apt has yet to install may be a later one.
+  [[ -z $version ]] || is_before "$kNewestPythonOfBox2d" "$version" || return 1
+  [[ ! -e $("$python" -c 'import sysconfig; print(sysconfig.get_path("include"))' 2>/dev/null)/Python.h ]]
+}
+
 content_found() { # KIND WHAT
   case $1 in
     command) command -v "${2/#c++/${CXX:-c++}}" >/dev/null ;;
@@ -84,6 +96,14 @@ while read -r package kind what; do
   missing+=("$package")
   missing_content+=("$([[ $kind == venv ]] && echo "python3 (>= $what) with venv" || echo "${what%%|*}")")
 done <<<"$kRequirements"
+if ! package_installed python3-dev && box2d_lacks_header; then
+  # Box2D is optional, so its header alone never stops the set-up.
+  if [[ ${#missing[@]} -gt 0 ]] || { command -v apt-get >/dev/null && set_privilege; }; then
+    missing+=(python3-dev)
+  else
+    echo "setup: going on without Python's headers (python3-dev), which Box2D needs for LunarLander" >&2
+  fi
+fi
 [[ ${#missing[@]} -gt 0 ]] || exit 0
 
 if ! command -v apt-get >/dev/null; then

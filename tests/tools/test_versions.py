@@ -65,3 +65,22 @@ def test_a_python_that_is_too_new_is_passed_over(tmp_path):
     command = [shutil.which("bash"), "-c", "source tools/versions.sh && find_python"]
     found = subprocess.check_output(command, cwd=ROOT, env={"PATH": str(tmp_path)}, text=True)
     assert found.strip() in ("/usr/bin/python3", "python3.13")
+
+
+@pytest.mark.parametrize(
+    ("version", "has_header", "is_installed"), [("3.14", False, True), ("3.14", True, False), ("3.13", False, False)]
+)
+def test_a_python_without_a_wheel_of_box2d_gets_its_headers(tmp_path, version, has_header, is_installed):
+    if has_header:
+        (tmp_path / "Python.h").touch()
+    python = f'case "$*" in --version) echo Python {version}.0 ;; *sysconfig*) echo . ;; esac'
+    assert set_up(tmp_path, {"python3": python}).returncode == 0
+    assert ("python3-dev" in (tmp_path / "apt.log").read_text()) == is_installed
+
+
+@pytest.mark.parametrize("user", [0, 1000])
+def test_pythons_headers_alone_are_installed_where_possible_and_never_stop_the_set_up(tmp_path, user):
+    tools = {"python3": '[ "$1" = -c ] || echo Python 3.14.0', "id": f"echo {user}"}
+    done = set_up(tmp_path, tools | {"dpkg-query": '[ "$4" = python3-dev ] || echo installed'})
+    assert done.returncode == 0 and "python3-dev" in done.stdout + done.stderr
+    assert (tmp_path / "apt.log").exists() == (user == 0)
