@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import subprocess
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -12,6 +13,8 @@ from typing import Any
 SCHEMA_VERSION = 1
 # What `prl train` takes where an option is not given: the coordinates of the matrix.
 _DEFAULTS = {"collect": "serial", "inference": "workers", "agreement": "none", "schedule": "lock-step"}
+# A training loads LibTorch only with one of these words. The last three name files, which may hold the others.
+_MAY_LOAD_LIBTORCH = {"--device", "--backpropagation", "gpu", "--config", "--zoo", "--resume"}
 
 
 class BuildError(RuntimeError):
@@ -62,6 +65,13 @@ class Build:
             "libraries": build.get("libraries", {}),
             **self.hardware(),
         }
+
+    def identity_for(self, words: Sequence[str]) -> dict[str, Any]:
+        """The identity for one command. A training that cannot load LibTorch stays fresh when that is added."""
+        identity = self.identity()
+        if words and words[0] == "train" and _MAY_LOAD_LIBTORCH.isdisjoint(map(str.lower, words)):
+            identity["libraries"] = identity["libraries"] | {"libtorch": ""}
+        return identity
 
     def reason_unavailable(self, collect: str, inference: str, agreement: str) -> str:
         """Why the runner refuses this cell of its matrix, or lacks its device; empty if it does not, or does not say."""

@@ -121,7 +121,9 @@ def planned_run(
 ) -> Run:
     """`program` and `sources`, a digest of files, are of runs that are not the runner's alone."""
     words = tuple(arguments)
-    identity = {**build.identity(), "sources": sources} if sources else build.identity()
+    identity = build.identity_for([*program, *words])
+    if sources:
+        identity["sources"] = sources
     record = record_name(cell.name, replicate, [*program, *words], identity)
     return Run(cell, replicate, words, record, estimate_seconds, program, record_kind)
 

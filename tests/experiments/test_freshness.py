@@ -6,12 +6,14 @@ import copy
 import json
 import shlex
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 import synthetic
 
 from experiments.machine.build import Build
+from experiments.planning.runs import planned_run
 from experiments.running.freshness import RecordError, digest_of_sources, is_fresh, read_run_record, record_name, remove_stale, write_json
 
 ARGUMENTS = shlex.split(
@@ -143,3 +145,16 @@ def test_writing_leaves_no_temporary_file(tmp_path: Path) -> None:
 def test_sources_of_the_first_release_are_found_where_they_lie_today(released, today):
     root = Path(__file__).resolve().parents[2]
     assert digest_of_sources(root, [released]) == digest_of_sources(root, [today])
+
+
+@pytest.mark.parametrize(
+    ("options", "stays_fresh"),
+    [("", True), ("--device cuda", False), ("--collect gpu", False), ("--backpropagation autograd", False), ("--config a", False)],
+)
+def test_adding_libtorch_outdates_only_the_runs_that_may_load_it(options, stays_fresh):
+    def record(**libraries):
+        words = [*ARGUMENTS, *options.split()]
+        return planned_run(SimpleNamespace(name="cell"), 1, words, 1.0, build(libraries=libraries)).record
+
+    assert (record(libtorch="", mpi="4") == record(libtorch="2.13.0", mpi="4")) == stays_fresh
+    assert record(libtorch="", mpi="4") != record(libtorch="", mpi="5")
