@@ -42,6 +42,7 @@
 ##   CMAKE_ARGS=...                      further arguments for CMake
 ##   NINJA_ARGS=...                      further arguments for Ninja, such as "-k 0"
 ##   Torch_DIR=...                       your own LibTorch; or CMAKE_ARGS=-DCMAKE_PREFIX_PATH=...
+##   GPU_TORCH=0                         do not choose and install a torch for this machine's GPU
 ##   PYTHON=...                          the Python that .venv is made with
 ##   JOBS=...                            how many compilers or tests run at a time
 
@@ -99,13 +100,17 @@ ifneq (,$(own_torch)$(findstring Torch_DIR,$(CMAKE_ARGS))$(torch_in_prefix))
   libtorch :=
 endif
 
+gpu_torch := $(python) tools/gpu_torch.py
+check_gpu_torch := $(if $(libtorch),$(gpu_torch) check)
+
 reproduce_programs := reproduce_programs
 reproduce_needs := $(ray)
 reference := results/reference/intel-xeon-avx-512-2-cores
-cmake_options := $(own_torch) $(CMAKE_ARGS)
+cmake_options = $(own_torch) $(CMAKE_ARGS)
 
-# The quick profile needs neither LibTorch nor Ray, and nor do most benchmarks. The program is compiled alike with and
-# without them, so a later `make test` keeps its objects. A LibTorch that is already there stays in the build.
+# The quick profile needs LibTorch only for a GPU, and never Ray. Most benchmarks need neither. The program is compiled alike
+# with and without them, so a later `make test` keeps its objects. A LibTorch that is already there stays in the build.
+lacks_torch :=
 needs_no_torch :=
 ifeq (quick,$(PROFILE))
   reference := results/machines/intel-xeon-avx-512-2-cores.tar.xz
@@ -116,12 +121,17 @@ ifeq (bench-programs,$(MAKECMDGOALS))
 endif
 ifneq (,$(needs_no_torch))
   ifneq ($(libtorch),$(wildcard $(libtorch)))
-    cmake_options += -DPRL_WITH_TORCH=OFF
-    program_targets := prl core_distance
+    # This is expanded in the recipes, by when the GPU's torch has been installed.
+    lacks_torch = $(shell compgen -G '.venv/lib/python3*/site-packages/torch-*.dist-info/INSTALLER' >/dev/null || echo 1)
+    cmake_options += $(if $(lacks_torch),-DPRL_WITH_TORCH=OFF)
+    program_targets := $(if $(lacks_torch),prl core_distance,$(program_targets))
+    ifneq (,$(if $(filter --dry-run --list --help -h,$(OPTIONS)),,$(filter reproduce,$(MAKECMDGOALS))))
+      $(build_dir)/configure-arguments: | install-gpu-torch
+    endif
   endif
   libtorch :=
   reproduce_needs :=
-  reproduce_programs := $(program_targets)
+  reproduce_programs = $(program_targets) $(if $(lacks_torch),,$$($(gpu_torch) detect && echo prl_torch_library))
 endif
 
 # The suite's own workloads run in its pinned packages, whatever Python environment is active.
@@ -134,6 +144,7 @@ help:
 reproduce: $(build_dir)/configured.stamp $(python_packages) $(reproduce_needs) | $(if $(filter build test bench install,$(MAKECMDGOALS)),build)
 	@$(python) -m experiments.reproduce --list --profile $(PROFILE) --only "$${ONLY-}" $(OPTIONS) >/dev/null
 	@$(ninja) -j $(JOBS) $(reproduce_programs)
+	@$(check_gpu_torch)
 	@$(python) -m experiments.reproduce --profile $(PROFILE) --prl $(build_dir)/prl --only "$${ONLY-}" $(OPTIONS)
 
 # CTEST_ARGS may name any test, so it selects from all of them.
@@ -243,7 +254,11 @@ $(packages): tools/system_packages.sh
 	@for folder in .venv/lib/python3*/site-packages; do echo ../../../../python >"$$folder/prl-checkout.pth"; done
 	@touch $@
 
+install-gpu-torch: FORCE $(python_packages)
+	@$(gpu_torch) install $(setup_log)
+
 .venv/requirements-torch.stamp: requirements-torch.txt tools/python_environment.sh | .venv/requirements.stamp
+	@$(gpu_torch) install $(setup_log)
 	@tools/python_environment.sh .venv $< $(setup_log) \
 	  "LibTorch (about 200 MB to download for the build without CUDA, 2.5 GB with)"
 	@touch $@
@@ -293,7 +308,7 @@ peer_settings :=
 
 # Holds what the configuration depends on beside files, so that another argument, another nvcc or a moved folder
 # configures anew.
-export configure_arguments := $(CURDIR) $(cmake_options)
+$(build_dir)/configure-arguments: export configure_arguments = $(CURDIR) $(cmake_options)
 $(build_dir)/configure-arguments: FORCE
 	@mkdir -p $(build_dir)
 	@current="$$configure_arguments $$(tools/find_nvcc.sh)"; cmp -s $@ <<<"$$current" || printf '%s\n' "$$current" >$@

@@ -1,0 +1,140 @@
+"""Gives .venv the build of torch that fits this machine's NVIDIA driver and GPU. The Makefile calls it.
+
+    gpu_torch.py detect         succeeds if the driver shows a GPU
+    gpu_torch.py install LOG    installs that build, unless .venv has a torch or GPU_TORCH=0 declines it
+    gpu_torch.py check          says what to do if .venv still lacks such a build
+
+Without a GPU it prints and installs nothing.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import os
+import platform
+import re
+import shutil
+import subprocess
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+
+# The CUDA builds of the pinned torch in order of preference, each with its lowest compute capability of a generation.
+# The source is PYTORCH_RELEASES_CODE_CC in torch/cuda/__init__.py.
+_CAPABILITIES = {
+    "x86_64": {"13.0": (75, 80, 90, 100, 120), "12.6": (50, 60, 70, 80, 90), "12.9": (75, 80, 90, 100, 120)},
+    "aarch64": {"13.0": (80, 90, 100, 110, 120), "12.6": (80, 90), "12.9": (80, 90, 100, 120)},
+}
+_JETSONS_WITHOUT_CODE = (53, 62, 72, 87, 101)
+_CUDA_OF_PYPI = "13.0"
+_INDEX = "https://download.pytorch.org/whl/"
+_NEEDED_GIGABYTES = 10  # for the download, its unpacked files and prl's build
+_CAPABILITY_MAJOR = 75
+_CAPABILITY_MINOR = 76
+
+
+@dataclass(frozen=True)
+class _Gpu:
+    driver_cuda: int  # the major version, since a driver also runs the later minor versions
+    capability: int  # such as 89 for 8.9
+
+    def runs(self, cuda: str) -> bool:
+        """Whether it runs a torch for this version of CUDA. An unlisted build is judged by the driver alone."""
+        if not cuda or int(cuda.partition(".")[0]) > self.driver_cuda:
+            return False
+        compiled = _CAPABILITIES.get(platform.machine(), {}).get(cuda, (self.capability,))
+        return any(code // 10 == self.capability // 10 and code <= self.capability for code in compiled)
+
+    def fitting_cuda(self) -> str:
+        if self.capability in _JETSONS_WITHOUT_CODE:
+            return ""
+        return next(filter(self.runs, _CAPABILITIES.get(platform.machine(), {})), "")
+
+
+def _first_gpu() -> _Gpu | None:
+    """Asks the driver as prl does. Unlike nvidia-smi, that follows CUDA_VISIBLE_DEVICES."""
+    try:
+        driver = ctypes.CDLL("libcuda.so.1")
+    except OSError:
+        return None
+    device, version, major, minor = (ctypes.c_int() for _ in range(4))
+    if driver.cuInit(0) != 0 or driver.cuDeviceGet(ctypes.byref(device), 0) != 0:
+        return None
+    driver.cuDriverGetVersion(ctypes.byref(version))
+    driver.cuDeviceGetAttribute(ctypes.byref(major), _CAPABILITY_MAJOR, device)
+    driver.cuDeviceGetAttribute(ctypes.byref(minor), _CAPABILITY_MINOR, device)
+    return _Gpu(version.value // 1000, 10 * major.value + minor.value)
+
+
+def _installed_cuda() -> str | None:
+    """The CUDA version of the torch in .venv. It is '' for a CPU build, and None without a finished installation."""
+    for mark in Path(".venv/lib").glob("python3*/site-packages/torch-*.dist-info/INSTALLER"):
+        found = re.search(r"(?m)^cuda\b.*'(.+)'", (mark.parents[1] / "torch/version.py").read_text())
+        return found[1] if found else ""
+    return None
+
+
+def _pinned_torch() -> str:
+    return next(word for word in Path("requirements-torch.txt").read_text().split() if word.startswith("torch=="))
+
+
+def _from_pytorch(cuda: str) -> list[str]:
+    """The requirement and index of one build. With the build in its version, it also replaces another one."""
+    build = "cu" + cuda.replace(".", "")
+    return [f"{_pinned_torch()}+{build}", f"--index-url {_INDEX}{build}"]
+
+
+def _install(gpu: _Gpu, log: str) -> None:
+    cuda = gpu.fitting_cuda()
+    if not cuda or _installed_cuda() is not None or os.environ.get("GPU_TORCH") in ("0", "no", "false"):
+        return
+    if any(_INDEX in os.environ.get(name, "") for name in ("PIP_INDEX_URL", "PIP_EXTRA_INDEX_URL")):
+        return  # The user has chosen a build.
+    if shutil.disk_usage(".venv").free < _NEEDED_GIGABYTES * 1e9:
+        print(f"setup: torch for the GPU is not installed, since it needs {_NEEDED_GIGABYTES} GB of free disk")
+        return
+    print(f"setup: this machine has a GPU, and torch for CUDA {cuda} fits it and its driver")
+    print("setup: to decline it, press Ctrl-C and add GPU_TORCH=0 to the make command", flush=True)
+    requirements = Path(".venv/gpu-torch.txt")
+    lines = [_pinned_torch()] if cuda == _CUDA_OF_PYPI else _from_pytorch(cuda)
+    requirements.write_text("\n".join(lines) + "\n")
+    description = f"torch for CUDA {cuda} (about 3 GB to download)"
+    subprocess.run(["tools/python_environment.sh", ".venv", requirements, log, description], check=False)
+
+
+def _check(gpu: _Gpu) -> None:
+    if gpu.runs(_installed_cuda() or ""):
+        return
+    if cuda := gpu.fitting_cuda():
+        print("setup: the GPU's rows need a torch that fits the GPU and its driver.")
+        print("setup: going on without one; to add those rows, run this and repeat the make command:")
+        print("  .venv/bin/python -m pip install", *_from_pytorch(cuda))
+    elif gpu.driver_cuda < 12:
+        print("setup: going on without the GPU, since torch needs NVIDIA's driver 525 or later: update the driver")
+    else:
+        print(f"setup: going on without the GPU, since {_pinned_torch()} has no build for this driver and")
+        print(f"setup: compute capability {gpu.capability / 10}: name a LibTorch that fits with Torch_DIR=...")
+
+
+def _main(arguments: list[str]) -> int:
+    gpu = _first_gpu()
+    match arguments:
+        case ["detect"]:
+            return 0 if gpu else 1
+        case ["install", log]:
+            if gpu:
+                _install(gpu, log)
+        case ["check"]:
+            if gpu:
+                _check(gpu)
+        case _:
+            print(__doc__, file=sys.stderr)
+            return 2
+    return 0
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(_main(sys.argv[1:]))
+    except KeyboardInterrupt:
+        sys.exit(130)
