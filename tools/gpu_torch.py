@@ -21,7 +21,7 @@ from pathlib import Path
 
 # The CUDA builds of the pinned torch in order of preference, each with its lowest compute capability of a generation.
 # The source is PYTORCH_RELEASES_CODE_CC in torch/cuda/__init__.py.
-_CAPABILITIES = {
+_CAPABILITIES: dict[str, dict[str, tuple[int, ...]]] = {
     "x86_64": {"13.0": (75, 80, 90, 100, 120), "12.6": (50, 60, 70, 80, 90), "12.9": (75, 80, 90, 100, 120)},
     "aarch64": {"13.0": (80, 90, 100, 110, 120), "12.6": (80, 90), "12.9": (80, 90, 100, 120)},
 }

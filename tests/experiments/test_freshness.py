@@ -149,7 +149,13 @@ def test_sources_of_the_first_release_are_found_where_they_lie_today(released, t
 
 @pytest.mark.parametrize(
     ("options", "stays_fresh"),
-    [("", True), ("--device cuda", False), ("--collect gpu", False), ("--backpropagation autograd", False), ("--config a", False)],
+    [
+        ("", True),
+        ("--device cuda", False),
+        ("--collect gpu", False),
+        ("--backpropagation autograd", False),
+        ("--config run.toml", False),
+    ],
 )
 def test_adding_libtorch_outdates_only_the_runs_that_may_load_it(options, stays_fresh):
     def record(**libraries):
