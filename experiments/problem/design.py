@@ -16,7 +16,9 @@ from experiments.planning.runner_check import Refused, ask_runner
 from experiments.problem.modes import (
     GPU_LEARNER,
     Mode,
+    blocking_share,
     candidates,
+    most_blocking_workers,
     weak_scaling_options,
     with_gpu_learner,
     with_serial_batches,
@@ -26,6 +28,7 @@ from experiments.problem.sizing import (
     Timings,
     Trainings,
     basic_modes,
+    fit_exact_training,
     fit_timings,
     fit_trainings,
     seconds_for_ranking,
@@ -139,6 +142,9 @@ def _training_group(trainings: Trainings) -> Group:
     }
     comment = "Each replicate is a whole training with its own seed. Raise `steps` if the curves are still rising."
     group = _group("learning", comment, keys, trainings.modes, trainings.seconds)
+    if not trainings.with_serial:
+        del group.cells["serial"]
+        group.keys["seconds"] = round(trainings.total_seconds / trainings.seeds, 1)
     every = whole_number(trainings.evaluation["evaluate-every"])
     for mode in trainings.modes:
         if every and mode.batches_per_round > 1:
@@ -165,7 +171,9 @@ class Design:
     def groups(self, counts: Sequence[int]) -> list[Group]:
         """The study's groups. Raises ValueError if no parallel mode can run the problem, and OutOfTime."""
         environments = self._probe.workload.environments
-        modes = candidates(environments, self._build.physical_cores, self._mpi_cores, counts, self._build.modes)
+        cores = self._build.physical_cores
+        blocking = blocking_share(self._probe.workload)
+        modes = candidates(environments, cores, self._mpi_cores, counts, self._build.modes, steps_block=blocking > 0)
         modes = with_serial_batches(modes, self._probe.configuration)
         if takes_lag_correction(self._probe.configuration, given(words_of(self._probe.options))):
             modes = [replace(mode, corrects_lag=mode.form.overlaps) for mode in modes]
@@ -198,7 +206,10 @@ class Design:
                 )
         if launches < FEWEST_LAUNCHES or self._lacks_basic_modes(modes, timings):
             self.left_out.insert(0, self._budget_for_basic_modes(modes))
-        if environments < self._mpi_cores and not counts:
+        most_workers = max(self._mpi_cores, most_blocking_workers(cores)) if blocking else self._mpi_cores
+        if blocking and environments > most_workers and not counts:
+            self.left_out.append(f"More than {most_workers} workers may be faster still, and --workers times them.")
+        if environments < most_workers and not counts:
             self.left_out.append(
                 f"Strong scaling ends at one worker for each environment, and --envs is {environments}."
             )
@@ -206,7 +217,8 @@ class Design:
             refused = [mode for mode in modes if self._refusals.get(mode) == reason]
             names = _named(refused, self._usable(modes))
             self.left_out.append(f"This problem cannot run with {names}: {_without_advice(reason)}.")
-        return groups + training_groups
+        keys = {"blocking_share": blocking} if blocking else {}
+        return [replace(group, keys=group.keys | keys) for group in groups + training_groups]
 
     def _obstacle(self, mode: Mode) -> str:
         """Why the mode cannot run here, as far as that is known without loading the problem."""
@@ -286,7 +298,8 @@ class Design:
         wanted = training_modes(self._probe, self._usable(modes), self._main_place)
         while self._ask_about(wanted):
             wanted = training_modes(self._probe, self._usable(modes), self._main_place)
-        trainings = fit_trainings(self._probe, wanted, self._budget.left(_PLANNED_SHARE) - timing_seconds)
+        seconds = self._budget.left(_PLANNED_SHARE) - timing_seconds
+        trainings = fit_trainings(self._probe, wanted, seconds) or fit_exact_training(self._probe, wanted, seconds)
         self.trainings = trainings
         if trainings is None:
             self.left_out.append(
@@ -294,7 +307,12 @@ class Design:
                 + self._remedy(modes, wanted)
             )
             return []
-        if cut := [mode for mode in wanted if mode not in trainings.modes]:
+        if not trainings.with_serial:
+            self.left_out.append(
+                f"The budget has room for whole trainings only with {trainings.modes[0].label}. "
+                "Their learning curve over steps is also that of every mode with bitwise the same weights."
+            )
+        elif cut := [mode for mode in wanted if mode not in trainings.modes]:
             labels = ", ".join(mode.label for mode in cut)
             self.left_out.append(f"The budget has no room for whole trainings in these modes: {labels}.")
         if trainings.is_shortened:

@@ -19,6 +19,7 @@ from prl.modes import (
     LAG_CORRECTION,
     MESSAGES,
     MODES,
+    PIPELINED,
     PLACES,
     SYNCHRONOUS,
     Form,
@@ -38,12 +39,26 @@ GPU_LEARNER = Form("gpu-learner", "--device cuda", "the workers collect on the C
 _NOT_TRIED = ("server, async", "gossip, async")
 _USUAL = {"inference": "workers", "agreement": "none", "schedule": "lock-step"}
 _MPI_START_SECONDS = 0.5
+# Each worker may start an interpreter. The summary of --workers auto has the same limit (rollout_hints.cpp).
+_MOST_BLOCKING_WORKERS = 32
+MOSTLY = 0.5  # workers whose steps wait for more than this share of their time need no core of their own
 # Nobody has measured these two. They only keep the budget from counting on a GPU being fast.
 _GPU_START_SECONDS = 3.0
 _GPU_UPDATE_SECONDS = 2e-3
 _WORDS = {"mpi": "MPI", "hogwild": "Hogwild", "server": "parameter server", "central-inference": "central inference"}
 _WORDS |= {BY_NETWORK.workers: "learner threads", MESSAGES.workers: ALL_REDUCE.workers}
 _WORDS[GPU_LEARNER.workers] = "GPU learner"
+
+
+def blocking_share(workload: Workload) -> float:
+    """The share of a step's time in which it waits. It is 0 unless `prl advise` would call the steps blocking."""
+    if "cpu_share" not in workload.profile or not workload.blocks:
+        return 0.0
+    return round(1 - float(workload.profile["cpu_share"]), 2)
+
+
+def most_blocking_workers(cores: int) -> int:
+    return max(_MOST_BLOCKING_WORKERS, 2 * cores)
 
 
 @dataclass(frozen=True)
@@ -70,7 +85,7 @@ class Mode:
     def oversubscribed(self, workload: Workload) -> bool:
         """Whether the mode lacks cores. As in the runner, workers that block need none, unless they also learn."""
         waits = workload.profile["configuration"].get("step_cost", "").startswith("wait")
-        if waits and "agreement" not in self.options:
+        if (waits or blocking_share(workload) > MOSTLY) and "agreement" not in self.options:
             return False
         learners = 1 if self.form.overlaps else 0
         return self.workers + learners > self.cores
@@ -102,10 +117,16 @@ class Mode:
             learning /= gain
         if self.form == GPU_LEARNER:
             learning = max(learning, workload.updates * _GPU_UPDATE_SECONDS)
-        round_seconds = workload.collect_seconds / gain + learning
+        # Waiting needs no core, so all workers share it.
+        waiting = blocking_share(workload) * workload.collect_seconds
+        computing = workload.collect_seconds - waiting
+        round_seconds = waiting / self.workers + computing / min(gain, self.cores) + learning
         if self.weak:
             round_seconds *= self.workers
         start_up = max(0.1, workload.start_up_seconds - workload.seconds)
+        if blocking_share(workload) and not workload.has_module:
+            # Loading an environment needs a core, although its steps do not.
+            start_up *= max(1.0, self.workers / self.cores)
         if self.place == "mpi":
             start_up = 1.5 * start_up + _MPI_START_SECONDS
         elif workload.has_module and self.workers > 1:
@@ -166,7 +187,12 @@ def _rarer_forms(listed: Sequence[Record]) -> dict[Form, str]:
 
 
 def candidates(
-    environments: int, cores: int, mpi_cores: int, counts: Sequence[int] = (), listed: Sequence[Record] = ()
+    environments: int,
+    cores: int,
+    mpi_cores: int,
+    counts: Sequence[int] = (),
+    listed: Sequence[Record] = (),
+    steps_block: bool = False,
 ) -> list[Mode]:
     """The modes to try. `listed` are the modes of `prl list --json`; without them, those of the releases are tried."""
     rarer = _rarer_forms(listed)
@@ -179,6 +205,9 @@ def candidates(
             strong_counts = counts or _counts_of(form, there, environments)
             if there == 2 and not counts and any(row.form == form and row.spares_a_core for row in rows):
                 strong_counts = [1, *strong_counts]
+            # Ranks on several hosts are limited to those hosts' slots.
+            if steps_block and not counts and there == cores and form in (SYNCHRONOUS, BY_NETWORK, PIPELINED):
+                strong_counts = sorted({*strong_counts, *_strong_counts(most_blocking_workers(cores), environments)})
             modes += [Mode(place, form, workers, cores=there) for workers in strong_counts]
         for form in (SYNCHRONOUS, ALL_REDUCE):
             modes += [Mode(place, form, workers, weak=True, cores=there) for workers in counts or worker_counts(there)]

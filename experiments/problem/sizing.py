@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from experiments.planning.cells import REPLICATES
 from experiments.planning.configuration import whole_number
 from experiments.planning.runner_check import EVALUATION_EPISODES, evaluation_options
-from experiments.problem.modes import GPU_LEARNER, Mode, with_most_workers
+from experiments.problem.modes import GPU_LEARNER, MOSTLY, Mode, blocking_share, with_most_workers
 from experiments.problem.probe import Probe
 from experiments.problem.study_text import Options, words_of
 from prl.modes import ALL_REDUCE, ASYNCHRONOUS, BY_NETWORK, FEWEST_LAUNCHES, MODES, PIPELINED, SYNCHRONOUS
@@ -70,11 +70,20 @@ def _with_cores(probe: Probe, modes: list[Mode]) -> list[Mode]:
     return [mode for mode in modes if not mode.oversubscribed(probe.workload)] or modes
 
 
+def _contenders(probe: Probe, modes: list[Mode]) -> list[Mode]:
+    """Where steps mostly wait, a mode that never gets half as many workers as another one is unlikely to win."""
+    if blocking_share(probe.workload) <= MOSTLY:
+        return modes
+    most_workers = max(mode.workers for mode in modes)
+    large = {(mode.name, mode.weak) for mode in modes if 2 * mode.workers >= most_workers}
+    return [mode for mode in modes if (mode.name, mode.weak) in large]
+
+
 def _against_uneven_steps(probe: Probe, modes: list[Mode], main_place: str) -> list[Mode]:
     """The asynchronous mode that outlasts the other variants, since it is the remedy for uneven steps."""
     if not probe.has_uneven_steps:
         return []
-    asynchronous = [mode for mode in modes if mode.form == ASYNCHRONOUS]
+    asynchronous = [mode for mode in _contenders(probe, modes) if mode.form == ASYNCHRONOUS]
     preferred = [mode for mode in asynchronous if mode.place == main_place] or asynchronous
     return with_most_workers(_with_cores(probe, preferred))[:1]
 
@@ -96,6 +105,9 @@ def _kept_modes(probe: Probe, modes: list[Mode], main_place: str, with_remedy: b
     kept = _against_uneven_steps(probe, modes, main_place) if with_remedy else []
     # One row with the GPU is always timed, since no other row says what the device is worth.
     kept += with_most_workers(_with_cores(probe, [mode for mode in modes if mode.form == GPU_LEARNER]))
+    if blocking_share(probe.workload):
+        # Steps that only partly wait may also gain from more workers than cores.
+        kept += with_most_workers([mode for mode in modes if mode.name == main_place and not mode.weak])
     kept += [mode for mode in modes if _was_timed(probe, mode)]
     return kept
 
@@ -116,7 +128,7 @@ def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float
         return Timings(probe, [mode for mode in usable if mode in wanted])
 
     if timings_of(modes).launches(seconds) < REPLICATES:
-        modes = _with_cores(probe, modes)
+        modes = _with_cores(probe, _contenders(probe, modes))
     largest = with_most_workers(modes)
     # Each cut is made if there is time for fewer launches than it names.
     cuts: list[tuple[int, Callable[[Mode], bool]]] = [
@@ -151,6 +163,7 @@ class Trainings:
     rounds: int
     seeds: int
     episodes: int = EVALUATION_EPISODES
+    with_serial: bool = True
 
     @property
     def is_shortened(self) -> bool:
@@ -180,7 +193,8 @@ class Trainings:
 
     @property
     def total_seconds(self) -> float:
-        return self.seeds * sum(map(self.seconds, [Mode(), *self.modes]))
+        modes = [Mode(), *self.modes] if self.with_serial else self.modes
+        return self.seeds * sum(map(self.seconds, modes))
 
 
 def training_modes(probe: Probe, modes: list[Mode], main_place: str) -> list[Mode]:
@@ -189,10 +203,12 @@ def training_modes(probe: Probe, modes: list[Mode], main_place: str) -> list[Mod
     modes = [*modes, *_with_cores(probe, modes)]
     largest = [mode for mode in with_most_workers(modes) if mode.place == main_place and not mode.weak]
     forms = (ALL_REDUCE, ASYNCHRONOUS, SYNCHRONOUS, GPU_LEARNER, PIPELINED)
+    if blocking_share(probe.workload):
+        forms = (SYNCHRONOUS, PIPELINED, GPU_LEARNER, ALL_REDUCE, ASYNCHRONOUS)
     return [mode for form in forms for mode in largest if mode.form == form]
 
 
-def fit_trainings(probe: Probe, modes: list[Mode], seconds: float) -> Trainings | None:
+def fit_trainings(probe: Probe, modes: list[Mode], seconds: float, with_serial: bool = True) -> Trainings | None:
     """The trainings that fit, or None. Oversubscribed modes are cut first, then seeds, other modes and length."""
     idle_steps = probe.configuration["hyperparameters"].get("learning_starts", 0)
     fewest_steps = max(_FEWEST_TRAINING_STEPS, idle_steps / _MOST_IDLE_SHARE)
@@ -201,16 +217,19 @@ def fit_trainings(probe: Probe, modes: list[Mode], seconds: float) -> Trainings 
     if not probe.length_is_given:
         usual = max(fewest, math.ceil(_USUAL_STEPS / probe.workload.steps))
         longest = max(usual, math.ceil(_MOST_STEPS / probe.workload.steps))
-    trainings = Trainings(probe, modes, longest, _SEEDS)
+    trainings = Trainings(probe, modes, longest, _SEEDS, with_serial=with_serial)
+    # Without the serial run nothing is compared, so one seed will do.
+    fewest_seeds = FEWEST_LAUNCHES if with_serial else 1
+    slowest = Mode() if with_serial else modes[0]
     while trainings.total_seconds > seconds:
         shorter = int(0.95 * trainings.rounds)
-        if trainings.episodes > _FEWEST_EPISODES and trainings.evaluation_seconds > trainings.seconds(Mode()) / 2:
+        if trainings.episodes > _FEWEST_EPISODES and trainings.evaluation_seconds > trainings.seconds(slowest) / 2:
             trainings = replace(trainings, episodes=trainings.episodes // 2)
         elif shorter >= usual:
             trainings = replace(trainings, rounds=shorter)
         elif (with_cores := _with_cores(probe, trainings.modes)) != trainings.modes:
             trainings = replace(trainings, modes=with_cores)
-        elif trainings.seeds > FEWEST_LAUNCHES:
+        elif trainings.seeds > fewest_seeds:
             trainings = replace(trainings, seeds=trainings.seeds - 1)
         elif len(trainings.modes) > 1:
             trainings = replace(trainings, modes=trainings.modes[:-1])
@@ -220,6 +239,16 @@ def fit_trainings(probe: Probe, modes: list[Mode], seconds: float) -> Trainings 
             return None
     seeds = int(trainings.seeds * seconds / trainings.total_seconds)
     return replace(trainings, seeds=min(_MOST_REPLICATES, seeds))
+
+
+def fit_exact_training(probe: Probe, modes: list[Mode], seconds: float) -> Trainings | None:
+    """Where slow steps make serial trainings too long, synchronous rollout workers alone give the same curve."""
+    exact = [mode for mode in modes if mode.form == SYNCHRONOUS]
+    if not exact or probe.workload.collect_seconds <= probe.workload.learn_seconds:
+        return None
+    # These runs come last, so they leave room for timings that take longer than guessed.
+    with_room = fit_trainings(probe, exact, seconds / 2, with_serial=False)
+    return with_room or fit_trainings(probe, exact, seconds, with_serial=False)
 
 
 def seconds_for_whole_trainings(probe: Probe, modes: list[Mode]) -> float:

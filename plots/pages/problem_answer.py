@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from experiments.planning.configuration import PLACEHOLDER
+from experiments.problem.modes import MOSTLY
 from experiments.running.stored_steps import TIMING_OPTIONS
 from plots.estimates.to_target import Ranking, ranking_of
 from plots.pages.recommendation import options_of_run, recommendation, train_command
@@ -12,7 +13,9 @@ from plots.pages.standard.groups import Cell, Group, why_undecided, workload_nam
 from plots.pages.standard.notes import listed, titles
 from plots.records import Record
 from plots.render.blocks import Block, MethodNotes, Recommendation
+from plots.render.formats import with_interval
 from plots.render.text import literal
+from prl.measuring.ranking import provisional_sentences
 
 # Short timings override these options, so the recommended command takes them from the study's own options.
 _OF_A_TIMING = (*TIMING_OPTIONS, "learning-starts", "evaluate-every", "final-episodes")
@@ -67,6 +70,24 @@ def _seems_contradicted(ranking: Ranking) -> bool:
     return ranking.baseline in leaders and any(speedup.low > 1 or speedup.high < 1 for speedup in speedups)
 
 
+def _for_blocking_steps(group: Group, ranking: Ranking) -> str:
+    """The answer if the steps wait, and more workers than cores won with the serial run's weights. Otherwise ''."""
+    winner = group.known[ranking.winner]
+    share = winner.record.get("blocking_share")
+    if not share or winner.workers <= group.records.usable_cores:
+        return ""
+    row = ranking.rows[ranking.winner]
+    if row.by_speed or row.factor:
+        return ""
+    cost = " under an emulated cost" if winner.emulated else ""
+    sentences = [
+        f"Your steps {'mostly' if share > MOSTLY else 'partly'} wait, so use **{winner.workers} workers**.",
+        f"They ran {with_interval(row.speedup)} times as fast as the serial run{cost}, and learned the same weights.",
+        f"That was with {literal(winner.label)}, and no other ranked mode was clearly faster.",
+    ]
+    return " ".join([*sentences, *provisional_sentences(row.speedup.n)])
+
+
 def problem_answer(groups: Sequence[Group], study_options: Record) -> list[Block]:
     """The recommendation for the first strong-scaling group that can be ranked, or [] if there is none."""
     for group in groups:
@@ -85,7 +106,7 @@ def problem_answer(groups: Sequence[Group], study_options: Record) -> list[Block
         labels = {baseline.name: "the serial run"}
         for cell in group.having("speedup"):
             labels[cell.name] = literal(cell.title + (", oversubscribed" if cell.oversubscribed else ""))
-        text = recommendation(group.records, ranking, labels)
+        text = _for_blocking_steps(group, ranking) or recommendation(group.records, ranking, labels)
         if _seems_contradicted(ranking):
             text += " This allows for the number of modes compared, which the table's narrower intervals do not."
         fastest = max(speedups, key=lambda speedup: speedup.value)

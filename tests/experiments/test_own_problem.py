@@ -19,6 +19,7 @@ from experiments.problem.probe import Probe
 from experiments.problem.study_text import Group, options_of, study_text
 from experiments.reproduce import Costs, describe_plan, load_task, parse_arguments
 from experiments.running.progress import Progress
+from prl.advice.candidates import candidates
 from prl.advice.problem import Budget
 from prl.advice.workload import Workload
 from prl.options import typed
@@ -341,3 +342,38 @@ def test_a_larger_budget_extends_an_unedited_study_and_keeps_its_runs(task_for, 
     task = task_for("--budget", "45s")
     assert {record for record in before if ".strong-" in record} < {run.record for run in runs_of(task)}
     assert task_for("--budget", "30s").outside.source == task.outside.source == task.outside.path.read_text()
+
+
+def with_slow_steps(monkeypatch, cpu_share, environments=16):
+    profile = PROFILE | {"cpu_share": cpu_share, "networks": 1}
+    profile["step_seconds"] = {"mean": 5e-3, "median": 1e-3, "longest": 0.1}
+    slow = replace(WORKLOAD, collect_seconds=10.0, profile=profile, environments=environments)
+    monkeypatch.setenv("PRL_ASSUME_CORES", "2")
+    monkeypatch.setattr(request, "probe", lambda _, options, *__: Probe(options, slow, 49, False, 0.1, []))
+    return slow
+
+
+def timed_counts(task):
+    return {run.cell.workers for run in runs_of(task) if run.cell.group == "strong"} - {1}
+
+
+@pytest.mark.parametrize(
+    ("cpu_share", "environments", "counts"), [(0.05, 16, {16}), (0.05, 256, {32}), (0.6, 16, {2, 16}), (0.9, 16, {2})]
+)
+def test_a_short_budget_goes_beyond_the_cores_if_steps_block(task_for, monkeypatch, cpu_share, environments, counts):
+    with_slow_steps(monkeypatch, cpu_share, environments)
+    assert timed_counts(task_for("--budget", "2m")) == counts
+
+
+def test_blocking_steps_get_the_worker_counts_of_advise_unless_others_are_given(task_for, monkeypatch):
+    advised = {candidate.workers for candidate in candidates(with_slow_steps(monkeypatch, 0.05), cores=2)} - {1}
+    assert timed_counts(task_for("--budget", "30m", "--dry-run")) == advised
+    assert timed_counts(task_for("--workers", "4")) == {4}
+
+
+def test_steps_too_slow_for_serial_trainings_still_get_the_curve_of_the_exact_modes(task_for, monkeypatch):
+    with_slow_steps(monkeypatch, 0.05)
+    runs = runs_of(task_for("--budget", "5m"))
+    (cell,) = {run.cell for run in runs if run.cell.group == "learning"}
+    assert cell.workers == 16 and not cell.option("schedule") and not cell.option("agreement")
+    assert cell.blocking_share == 0.95 and sum(run.estimate_seconds for run in runs) < 300
