@@ -223,7 +223,7 @@ def _worker_bound(subject: Record, baseline: Record) -> float:
     configuration = subject["configuration"]
     computes = configuration.get("step_cost", "").startswith(("none", "busy"))
     # A user's environment may wait for a simulator, which no record tells.
-    if not computes or configuration.get("environment", "").startswith("py:"):
+    if not computes or subject.get("blocking_share") or configuration.get("environment", "").startswith("py:"):
         return _threads(subject)
     return min(_threads(subject), _cores(subject))
 

@@ -19,7 +19,7 @@ REPLICATES = 6
 _TAKEN_AS_GIVEN = (
     *("unavailable", "near_cores", "kind", "when_oversubscribed", "needs_cores", "first_seed", "shared_launch"),
     *("headline_replicates", "warm", "control", "scaling", "target_return", "tuning_seeds", "only_with_gpu"),
-    *("turn_rounds", "most_workers", "workers_divide"),
+    *("turn_rounds", "most_workers", "workers_divide", "blocking_share"),
 )
 # A mode's options are checked here, since a misspelt mode would otherwise be dropped from the plan as unsupported.
 # Study files are also read where no program is built, so a test checks that they have all of `prl list`.

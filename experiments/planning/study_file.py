@@ -75,6 +75,7 @@ _GROUP_KEYS = {
     **COMMAND_KEYS,
     **dict.fromkeys(("title", "prefix", "kind", "scaling", "baseline", "modes"), _TEXT),
     "turn_rounds": _POSITIVE,
+    "blocking_share": _Kind("a number from 0 to 1", lambda value: _NUMBER.accepts(value) and 0 <= value <= 1),
     **dict.fromkeys(("options", "cells"), _TABLE),
     **dict.fromkeys(("timed", "shared_launch", "control", "serves_claims"), _FLAG),
     **dict.fromkeys(("needs_cores", "first_seed"), _COUNT),

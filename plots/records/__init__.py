@@ -12,6 +12,7 @@ from typing import Any
 from experiments.costs import calibration
 from experiments.machine import gpu
 from experiments.planning.study import built_in_studies
+from experiments.problem.modes import MOSTLY
 from experiments.running.earlier_plan import origin_of, with_stale_calibrations
 from experiments.running.freshness import RecordError, read_json, read_measurement
 from plots.records.archive import records_in, unpacked
@@ -120,6 +121,16 @@ def _read_optimum(folder: Path, plan: dict[str, Any]) -> dict[str, Any] | None:
     return read_json(path, "pendulum_optimum") if path.is_file() else None
 
 
+def _with_blocking(record: Record, share: float) -> Record:
+    """The runner counts every worker as busy, since only the study knows that the environment's own steps wait."""
+    record = {**record, "blocking_share": share}
+    configuration = record.get("configuration", {})
+    learner_has_cores = configuration.get("learner_threads", 1) <= record["machine"].get("physical_cores", 1)
+    if share > MOSTLY and configuration.get("agreement") == "none" and learner_has_cores:
+        record["oversubscribed"] = False
+    return record
+
+
 def load_records(folder: Path, read: Callable[[Path, str], Record] = read_measurement) -> RecordSet:
     """Reads what the plan names and nothing else. Raises RecordError for a torn or foreign file, by name."""
     with unpacked(records_in(folder)) as files:
@@ -134,7 +145,10 @@ def _load_folder(folder: Path, read: Callable[[Path, str], Record]) -> RecordSet
     for run in plan["runs"]:
         path = folder / run["record"]
         if path.exists():
-            runs.setdefault(run["cell"], {})[run["replicate"]] = read(path, run.get("kind", "train"))
+            record = read(path, run.get("kind", "train"))
+            if share := plan["cells"].get(run["cell"], {}).get("blocking_share"):
+                record = _with_blocking(record, share)
+            runs.setdefault(run["cell"], {})[run["replicate"]] = record
     failed = gpu.stand_in_cells(plan, runs) | _failed_cells(plan, runs)
     whole = {cell: of_cell for cell, of_cell in runs.items() if cell not in failed}
     # Studies from outside the tree need no calibration.

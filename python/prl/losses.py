@@ -69,7 +69,7 @@ def ideal_speedup(run: Record) -> int:
     configuration = run["configuration"]
     blocks = any(configuration.get(cost, "").startswith("wait") for cost in ("step_cost", "reset_cost"))
     # A user's environment may wait for a simulator, which no record tells.
-    may_block = configuration.get("environment", "").startswith("py:")
+    may_block = run.get("blocking_share") or configuration.get("environment", "").startswith("py:")
     # A record counts the physical cores of its first host only.
     spans_hosts = len(run.get("hosts") or ()) > 1 or "link" in run
     if blocks or may_block or spans_hosts:

@@ -77,7 +77,7 @@ def _opening(study: Study, records: RecordSet, groups: Sequence[Group]) -> list[
     if is_of_a_problem(stored.get("source", "")) and (preset := preset_sentence(groups, options)):
         # The terminal prints the recommendation, or the findings if there is none.
         if advice and isinstance(advice[0], Recommendation):
-            advice[0] = Recommendation(f"{preset} {advice[0].text}")
+            advice[0] = Recommendation(f"{advice[0].text} {preset}")
         else:
             sentences.insert(0, preset)
     for group in groups:
