@@ -60,23 +60,16 @@ _READING = {
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser("prl reproduce", description=_DESCRIPTION, epilog=_EXAMPLES)
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
-    add = parser.add_argument
+    add = parser.add_argument_group("what to measure").add_argument
     add("--profile", default="default", help=f"one of {', '.join(profile_names())} (default: default)")
-    add("--prl", type=Path, default=ROOT / "build" / "prl", help="the runner (default: build/prl)")
-    add("--output", type=Path, help="folder of records and report (default: results/PROFILE or results/studies/NAME)")
-    add("--only", default="", metavar="NAME,...", help="run only these studies, or groups as STUDY.GROUP")
-    add("--list", action="store_true", help="list the studies; run nothing")
-    add("--dry-run", action="store_true", help="say what would be run and how long it takes; write nothing")
-    add("--tune-learning-rates", action="store_true", help="only search the learning rates of cells with tuning_seeds")
-    add("--store-digests", action="store_true", help="only renew the digests that the quick profile's runs must have")
-    add("--store-steps", action="store_true", help="only train the seeds that the grid's steps to a target still lack")
-    add("--hostfile", type=Path, metavar="FILE", help="MPI rows span these hosts (default: a Slurm allocation's)")
-    add("--study", type=Path, metavar="FILE", help="run only the study in this TOML file")
     add("--env", metavar="NAME", help="write a study of this environment into the output folder, and run it")
     add("--command", action="append", help="the same for any trainer, with {workers}, {seed} and {output}; repeatable")
-    add("--name", action="append", help="the name of each --command, in their order (default: its script's)")
-    for key, (metavar, meaning) in _READING.items():
-        add(f"--{key.replace('_', '-')}", action="append", metavar=metavar, help=meaning)
+    add("--study", type=Path, metavar="FILE", help="run only the study in this TOML file")
+    add("--only", default="", metavar="NAME,...", help="run only these studies, or groups as STUDY.GROUP")
+    add("--list", action="store_true", help="list the studies; run nothing")
+    add = parser.add_argument_group("how to run it").add_argument
+    add("--budget", metavar="TIME", help=f"the time for --env or --command (default: {_BUDGET}), or for --study")
+    add("--workers", metavar="N,...", help="with --env or --command: the worker counts (default: chosen for you)")
     add(
         "--target-return",
         "--target_return",
@@ -84,8 +77,18 @@ def _parser() -> argparse.ArgumentParser:
         metavar="X",
         help="with --env or --command: the return to reach",
     )
-    add("--workers", metavar="N,...", help="with --env or --command: the worker counts (default: up to the cores)")
-    add("--budget", metavar="TIME", help=f"the time for --env or --command (default: {_BUDGET}), or for --study")
+    add("--output", type=Path, help="folder of records and report (default: results/PROFILE or results/studies/NAME)")
+    add("--dry-run", action="store_true", help="say what would be run and how long it takes; write nothing")
+    add("--hostfile", type=Path, metavar="FILE", help="MPI rows span these hosts (default: a Slurm allocation's)")
+    add("--prl", type=Path, default=ROOT / "build" / "prl", help="the runner (default: build/prl)")
+    add = parser.add_argument_group("reading the logs of a --command").add_argument
+    add("--name", action="append", help="the name of each --command, in their order (default: its script's)")
+    for key, (metavar, meaning) in _READING.items():
+        add(f"--{key.replace('_', '-')}", action="append", metavar=metavar, help=meaning)
+    add = parser.add_argument_group("maintaining studies").add_argument
+    add("--tune-learning-rates", action="store_true", help="only search the learning rates of cells with tuning_seeds")
+    add("--store-digests", action="store_true", help="only renew the digests that the quick profile's runs must have")
+    add("--store-steps", action="store_true", help="only train the seeds that the grid's steps to a target still lack")
     add("--results", type=Path, default=ROOT / "results", help=argparse.SUPPRESS)
     return parser
 

@@ -64,6 +64,14 @@ constexpr const char* kTabularExamples =
     "A gym: or py: environment has the options of --experience rollouts --help.\n"
     "Ctrl-C stops a run and saves its record.";
 
+constexpr const char* kProfileHelp =
+    "Time single steps, resets and inference of one environment, and print JSON.\n"
+    "Usage: prl profile [OPTIONS]\n\n"
+    "It trains nothing, but takes the options that prl train --help-all lists.\n"
+    "--record FILE writes the JSON to a file, and prl advise explains its figures.\n\n"
+    "Example:\n"
+    "  prl profile --env py:my_env.py:MyEnv --preset fast\n";
+
 constexpr const char* kTuneExamples =
     "Examples:\n"
     "  prl tune --study study.toml --trials 16 --workers 2 --output found\n"
@@ -260,6 +268,10 @@ int run(std::vector<std::string> arguments) {
     fmt::print("prl {} (commit {})\n", PRL_VERSION, build_json().at("commit").get<std::string>());
     return 0;
   }
+  if (!arguments.empty() && arguments.front() == "help") {
+    std::erase(arguments, "help");
+    arguments.emplace_back("--help");
+  }
   hand_over_to_mpi_daemon(arguments);
   leave_interactive_step();
   hand_over_to_python(arguments);
@@ -269,6 +281,8 @@ int run(std::vector<std::string> arguments) {
   const Training training = training_of(arguments, !place.empty());
   const bool tabular = training == Training::kTableOfBuiltInTask;
   CommandLine line(training);
+  // A missing command is still bad input, which command_of() reports.
+  if (arguments.empty() && launched_rank_on_host() == 0) fmt::print(stderr, "{}\n", line.app.help());
   const bool asks_for_help = !arguments.empty() && (arguments.front() == "-h" || arguments.front() == "--help");
   std::vector<std::string> words = arguments;
   const CLI::App& command = asks_for_help ? line.app : command_of(line.app, arguments);
@@ -278,7 +292,9 @@ int run(std::vector<std::string> arguments) {
   try {
     line.app.parse(words);
   } catch (const CLI::Success& help) {
-    return line.app.exit(help);
+    if (!profiles) return line.app.exit(help);
+    fmt::print("{}", kProfileHelp);
+    return 0;
   } catch (const CLI::ParseError& error) {
     throw UsageError(explain(error, command, training != Training::kNetwork));
   }

@@ -222,7 +222,6 @@ def test_action_values_refuse(tmp_path: Path, options: str, named: str) -> None:
 @pytest.mark.parametrize(
     ("arguments", "named"),
     [
-        ([], f"no command: give one of {COMMANDS}"),
         (["trian"], f"'trian' is no command: give one of {COMMANDS}"),
         (["bench"], "make bench"),
         (["regress"], "make regress"),

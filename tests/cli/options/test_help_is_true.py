@@ -4,7 +4,7 @@ import re
 
 import pytest
 from drawn_options import table_of_options
-from program import PRL, read_json, run, small, train
+from program import PRL, expect_usage_error, read_json, run, small, train
 
 import prl
 
@@ -48,3 +48,18 @@ def test_a_key_of_a_zoo_file_that_is_left_out_is_in_the_record(tmp_path):
     outcome = run(["train", "--zoo", "ppo.yml", "--record", "r.json"], tmp_path)
     warnings = read_json(tmp_path / "r.json")["warnings"]
     assert str(warnings).count("frame_stack") == outcome.errors.count("frame_stack") == 1
+
+
+@pytest.mark.parametrize("command", [[], ["train"], ["profile"], ["reproduce"]])
+def test_help_is_also_a_command_and_shows_the_usage_of_the_named_one(tmp_path, command):
+    outcome = run(["help", *command], tmp_path)
+    assert outcome.status == 0 and outcome.output == run([*command, "--help"], tmp_path).output
+    assert " ".join(["usage: prl", *command]) in outcome.output.lower()
+    assert "--store-digests" not in outcome.output.partition("--env")[0]
+
+
+def test_a_missing_command_shows_the_help_and_is_still_bad_input(tmp_path):
+    outcome = run([], tmp_path)
+    expect_usage_error(outcome, "no command")
+    assert run(["--help"], tmp_path).output in outcome.errors
+    expect_usage_error(run(["help", "trian"], tmp_path), "trian")
