@@ -31,9 +31,11 @@ add_library(prl_torch_library SHARED
   ppo/minibatch_plan.cpp
   tensor/autograd_mlp.cpp
   tensor/cuda_libraries.cpp
+  tensor/network_device.cpp
   tensor/staged_rollouts.cpp
   tensor/tensor_actor_critic.cpp
   tensor/tensor_device.cpp
+  tensor/tensor_dqn.cpp
   tensor/tensor_image_kernel.cpp
   tensor/tensor_mlp.cpp
   tensor/tensor_network.cpp

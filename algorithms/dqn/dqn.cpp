@@ -206,15 +206,25 @@ void DqnLearner::set_first_priorities(Shard& shard, int added) {
     const int rows = std::min(left, shard.rows);
     for (int j = 0; j < rows; ++j) shard.slots[static_cast<std::size_t>(j)] = shard.replay.slot_of_age(left - 1 - j);
     shard.replay.gather(std::span(shard.slots).first(static_cast<std::size_t>(rows)), shard.batch);
-    compute_targets(shard, rows);
-    shard.infer(storage_.parameters.data(), shard.batch.observations.data(), rows, shard.current);
-    for (std::size_t j = 0; j < static_cast<std::size_t>(rows); ++j) {
-      const int actions = layout_.spec.head_size;
-      const float value =
-          action_value(shard.current.heads.data() + j * static_cast<std::size_t>(actions), shard.current.values[j],
-                       actions, static_cast<int>(shard.batch.actions[j]), setting_.loss.dueling);
-      shard.priorities->set_priority(shard.slots[j], priority_of(shard.targets[j] - value));
+    const std::span<float> errors = shard.errors.span().first(static_cast<std::size_t>(rows));
+    compute_errors(shard.index - plan_.shards.first, {&shard.batch, shard.weights.data(), errors});
+    for (std::size_t j = 0; j < errors.size(); ++j) {
+      shard.priorities->set_priority(shard.slots[j], priority_of(errors[j]));
     }
+  }
+}
+
+void DqnLearner::compute_errors(int local_shard, const Batch& batch) {
+  Shard& shard = *shards_[static_cast<std::size_t>(local_shard)];
+  const auto rows = static_cast<int>(batch.errors.size());
+  compute_targets(shard, rows);
+  shard.infer(storage_.parameters.data(), shard.batch.observations.data(), rows, shard.current);
+  for (std::size_t j = 0; j < batch.errors.size(); ++j) {
+    const int actions = layout_.spec.head_size;
+    const float value =
+        action_value(shard.current.heads.data() + j * static_cast<std::size_t>(actions), shard.current.values[j],
+                     actions, static_cast<int>(shard.batch.actions[j]), setting_.loss.dueling);
+    batch.errors[j] = shard.targets[j] - value;
   }
 }
 
@@ -243,6 +253,12 @@ void DqnLearner::draw_batch(Shard& shard) const {
     for (int j = 0; j < shard.rows; ++j) shard.slots[static_cast<std::size_t>(j)] = shard.replay.slot_of_age(j);
   }
   shard.replay.gather(shard.slots, shard.batch);
+}
+
+DqnLearner::Batch DqnLearner::next_batch(int local_shard) {
+  Shard& shard = *shards_[static_cast<std::size_t>(local_shard)];
+  draw_batch(shard);
+  return {&shard.batch, shard.weights.data(), shard.errors.span()};
 }
 
 void DqnLearner::compute_targets(Shard& shard, int rows) const {
@@ -275,8 +291,10 @@ void DqnLearner::compute_gradient(int /*update*/, int local_shard) {
 
 void DqnLearner::apply_gradient(ParameterRange range, std::span<const float> gradient, double gradient_square_sum) {
   adam_.step(range, storage_.parameters, gradient, clipping_scale(gradient_square_sum, setting_.max_gradient_norm),
-             learning_rate_of(setting_, round_, plan_.total_rounds));
+             learning_rate());
 }
+
+float DqnLearner::learning_rate() const { return learning_rate_of(setting_, round_, plan_.total_rounds); }
 
 void DqnLearner::finish_update() {
   adam_.finish_update();
@@ -293,11 +311,21 @@ void DqnLearner::take_agreed() {
   if (setting_.target_interval == 0) update_target();
 }
 
-void DqnLearner::update_target() {
-  if (setting_.tau == 1.0F) return refresh_target();
+float DqnLearner::target_weight() const {
+  if (setting_.tau == 1.0F) return 1.0F;
   const double kept = std::pow(1.0 - static_cast<double>(setting_.tau), static_cast<double>(setting_.polyak_steps));
-  const auto weight = static_cast<float>(1.0 - kept);
-  for (std::size_t i = 0; i < target_.size(); ++i) target_[i] += weight * (storage_.parameters[i] - target_[i]);
+  return static_cast<float>(1.0 - kept);
+}
+
+void DqnLearner::update_target_from(std::size_t first_parameter) {
+  if (setting_.tau == 1.0F) {
+    std::ranges::copy(storage_.parameters.subspan(first_parameter), target_.data() + first_parameter);
+    return;
+  }
+  const float weight = target_weight();
+  for (std::size_t i = first_parameter; i < target_.size(); ++i) {
+    target_[i] += weight * (storage_.parameters[i] - target_[i]);
+  }
 }
 
 void DqnLearner::refresh_target() { std::copy(storage_.parameters.begin(), storage_.parameters.end(), target_.data()); }

@@ -44,7 +44,7 @@
 
 namespace prl {
 
-class DqnLearner final : public Learner {
+class DqnLearner : public Learner {
  public:
   // Learns from the rounds that the plan describes, of which it holds the plan's shards. Parameters are taken as they are
   // in `storage`; the target network is copied from them with the first segment. Throws std::invalid_argument,
@@ -80,6 +80,24 @@ class DqnLearner final : public Learner {
   // The target network's parameters.
   std::span<const float> target_parameters() const { return target_.span(); }
 
+ protected:
+  // What follows lets a learner on a GPU replace the arithmetic (resident_dqn.hpp).
+  struct Batch {
+    const TransitionColumns* transitions;
+    const float* importance_weights;
+    std::span<float> errors;  // to be written; they become the priorities of as many rows
+  };
+
+  Batch next_batch(int local_shard);
+  // Writes the errors of new transitions, and learns nothing from them.
+  virtual void compute_errors(int local_shard, const Batch& batch);
+  virtual void update_target() { update_target_from(0); }
+  void update_target_from(std::size_t first_parameter);
+  float target_weight() const;
+  float learning_rate() const;
+  std::span<float> target() { return target_.span(); }
+  Adam& optimiser() { return adam_; }
+
  private:
   struct Shard;
 
@@ -87,7 +105,6 @@ class DqnLearner final : public Learner {
   int take_steps(const SegmentView& segment, Shard& shard);
   void set_first_priorities(Shard& shard, int added);
   void refresh_target();
-  void update_target();
   void draw_batch(Shard& shard) const;
   // Targets of the first `rows` rows of the shard's batch.
   void compute_targets(Shard& shard, int rows) const;

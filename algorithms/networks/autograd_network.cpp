@@ -49,10 +49,7 @@ void AutogradNetwork::backward_part(int /*part*/, const float* /*parameters*/, c
       return moved_to(CopyPurpose::kGradients, view_of(derivatives, outputs.sizes()), outputs.device());
     };
     torch::autograd::backward({heads, values}, {beside(heads, d_heads), beside(values, d_values)});
-    for (const TensorNetwork::Layer& layer : graph_->network->layers()) {
-      copy_out(CopyPurpose::kGradients, layer.weight.grad(), gradient.data() + layer.place.weight_offset);
-      copy_out(CopyPurpose::kGradients, layer.bias.grad(), gradient.data() + layer.place.bias_offset);
-    }
+    copy_gradients(graph_->network->layers(), gradient.data());
   });
 }
 

@@ -14,27 +14,41 @@ namespace {
 // Rows that go through the network at a time: activations of 128 units then fit a core's second-level cache.
 constexpr int kChunkRows = 1024;
 
+// Each chunk's gradient is copied from a GPU, so a chunk there is as large as a gigabyte of activations allows. The
+// activations of a user's module are unknown.
+int chunk_rows_for(const NetworkSpec& spec, int most_rows) {
+  if (spec.device == Device::kCpu || spec.module != nullptr || spec.image) return kChunkRows;
+  constexpr int kMostActivations = 1 << 28;
+  int activations = spec.observation_size + spec.head_size;
+  for (const auto* widths : {&spec.hidden, &spec.policy_hidden, &spec.value_hidden}) {
+    for (const int width : *widths) activations += 2 * width;
+  }
+  return std::max(kChunkRows, std::min(most_rows, kMostActivations / activations));
+}
+
 }  // namespace
 
 struct ReinforceLearner::Shard {
   Shard(const NetworkLayout& layout, const ReinforceSetting& setting, const LearnerPlan& plan, int s)
       : first(plan.first_environment(s)),
         count(plan.first_environment(s + 1) - first),
+        chunk_rows(chunk_rows_for(layout.spec, count * plan.steps)),
         observations(area(count * plan.steps, layout.spec.sample_size())),
         actions(area(count * plan.steps, layout.spec.action_size())),
         returns(area(count * plan.steps, 1)),
         advantages(area(count * plan.steps, 1)),
-        scaled(area(kChunkRows, 1)),
-        heads(area(kChunkRows, layout.spec.head_size)),
-        values(area(kChunkRows, 1)),
+        scaled(area(chunk_rows, 1)),
+        heads(area(chunk_rows, layout.spec.head_size)),
+        values(area(chunk_rows, 1)),
         d_heads(heads.size()),
         d_values(values.size()),
         chunk(layout.parameter_count),
-        loss(layout.spec, kChunkRows),
-        network(make_network(setting.backpropagation, layout, kChunkRows)) {}
+        loss(layout.spec, chunk_rows),
+        network(make_network(setting.backpropagation, layout, chunk_rows)) {}
 
   int first;
   int count;
+  int chunk_rows;
   int rows = 0;  // that were taken, of count * steps
   AlignedBuffer<float> observations;
   AlignedBuffer<float> actions;
@@ -129,8 +143,8 @@ void ReinforceLearner::compute_gradient(int /*update*/, int shard_index) {
   const std::span<float> gradient = storage_.gradients[static_cast<std::size_t>(shard_index)];
   std::fill(gradient.begin(), gradient.end(), 0.0F);
   shard.terms = {};
-  for (int begin = 0; begin < shard.rows; begin += kChunkRows) {
-    chunk_gradient(shard, begin, std::min(kChunkRows, shard.rows - begin), shard.chunk.span());
+  for (int begin = 0; begin < shard.rows; begin += shard.chunk_rows) {
+    chunk_gradient(shard, begin, std::min(shard.chunk_rows, shard.rows - begin), shard.chunk.span());
     for (std::size_t p = 0; p < gradient.size(); ++p) gradient[p] += shard.chunk[p];
   }
 }

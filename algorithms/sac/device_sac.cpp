@@ -1,10 +1,10 @@
 #include "algorithms/sac/device_sac.hpp"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "algorithms/sac/sac.hpp"
+#include "algorithms/tensor/adam_state.hpp"
 #include "algorithms/tensor/torch_library.hpp"
 #include "core/accounting/update_parts.hpp"
 #include "core/policies/observation_normaliser.hpp"
@@ -136,18 +136,14 @@ class ResidentSacLearner final : public AutogradSacLearner {
 
  private:
   void send_state() {
-    Adam& adam = host().optimiser();
     device(0).load(parameters(), host().target_parameters());
-    device(0).restore_optimiser({.first_moment = {adam.first_moment().begin(), adam.first_moment().end()},
-                                 .second_moment = {adam.second_moment().begin(), adam.second_moment().end()},
-                                 .updates = adam.updates()});
+    device(0).restore_optimiser(state_of(host().optimiser()));
   }
 
   void fetch_state() {
     TensorOptimiserState state;
     device(0).copy_state(host().target_parameters(), state);
-    std::ranges::copy(state.first_moment, host().optimiser().first_moment().begin());
-    std::ranges::copy(state.second_moment, host().optimiser().second_moment().begin());
+    restore_moments(state, host().optimiser());
   }
 
   bool host_has_state_ = true;  // the host's parameters, targets and moments may differ from the device's, and count

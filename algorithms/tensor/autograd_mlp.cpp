@@ -41,10 +41,7 @@ class AutogradMlp final : public MlpPasses {
       const torch::Tensor derivatives =
           moved_to(CopyPurpose::kGradients, view_of(d_outputs, outputs_.sizes()), device_);
       outputs_.backward(derivatives, /*retain_graph=*/true);
-      for (const TensorNetwork::Layer& layer : mlp_.layers()) {
-        copy_out(CopyPurpose::kGradients, layer.weight.grad(), gradient.data() + layer.place.weight_offset);
-        copy_out(CopyPurpose::kGradients, layer.bias.grad(), gradient.data() + layer.place.bias_offset);
-      }
+      copy_gradients(mlp_.layers(), gradient.data());
     });
   }
 

@@ -5,6 +5,7 @@
 #include <torch/torch.h>
 
 #include <cstdint>
+#include <memory>
 #include <mutex>
 #include <stdexcept>
 #include <string>
@@ -34,14 +35,9 @@ class NetworkDevice {
 
   torch::Device device() const { return kind_ == Device::kCuda ? torch_gpu_device() : torch::kCPU; }
 
-  // Returns the device's copy of `parameters`, without any critics Q(s, a). With `unchanged`, an existing copy is reused.
-  const float* load(const float* parameters, bool unchanged = false) {
-    if (kind_ == Device::kCpu) return parameters;
-    if (unchanged && copy_.defined()) return copy_.const_data_ptr<float>();
-    copy_ = torch::empty({count_}, torch::dtype(torch::kFloat32).device(device()));
-    counted_copy(CopyPurpose::kWeights, view_of(parameters, {count_}), copy_);
-    return copy_.const_data_ptr<float>();
-  }
+  // Returns the device's copy of `parameters`, without any critics Q(s, a). All networks that load one buffer share
+  // the copy, which is sent again only if the buffer differs from it. `unchanged` saves that comparison.
+  const float* load(const float* parameters, bool unchanged = false);
 
   // Runs `work` in this thread alone. LibTorch's errors, which come with a backtrace, become one line.
   template <typename Work>
@@ -58,9 +54,15 @@ class NetworkDevice {
   }
 
  private:
+  struct Upload;
+  std::shared_ptr<Upload> upload_of(const float* parameters) const;
+
   Device kind_;
   std::int64_t count_;
   torch::Tensor copy_;
+  // Two uploads are kept alive, because DQN alternates between its weights and its target network's.
+  std::shared_ptr<Upload> last_upload_;
+  std::shared_ptr<Upload> earlier_upload_;
 };
 
 }  // namespace prl

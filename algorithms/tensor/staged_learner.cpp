@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "algorithms/dqn/resident_dqn.hpp"
 #include "algorithms/normalisation/learner_wrappers.hpp"
 #include "algorithms/sac/device_sac.hpp"
 #include "algorithms/tensor/staged_rollouts.hpp"
@@ -80,21 +81,27 @@ class StagedLearner final : public Learner {
 
 std::string_view why_not_staged(const RuleSetting& setting, const NetworkSpec& network) {
   if (std::holds_alternative<SacSetting>(setting)) return "";
-  if (const std::string_view reason = why_not_on_tensors(setting); !reason.empty()) return reason;
+  const bool is_dqn = std::holds_alternative<DqnSetting>(setting);
+  if (const std::string_view reason = why_not_on_tensors(setting); !reason.empty() && !is_dqn) return reason;
   if (network.module != nullptr) return "the network is a module in an interpreter of its own";
   if (network.recurrent) return "the learner on tensors has no LSTM";
   if (network.sde) return "the learner on tensors has no state-dependent exploration";
   if (network.masked) return "the learner on tensors has no action masks";
   if (network.action_kind == ActionKind::kMultiDiscrete) return "the learner on tensors has no MultiDiscrete actions";
-  if (network.reset_steps) return "the environment spends steps on resets, so its rollouts differ in length";
+  if (network.reset_steps && !is_dqn) return "the environment spends steps on resets, so its rollouts differ in length";
   return "";
 }
 
 std::unique_ptr<Learner> make_staged_learner(const RuleSetting& setting, const NetworkLayout& layout,
                                              const LearnerPlan& plan, LearnerStorage storage) {
-  const auto* const sac = std::get_if<SacSetting>(&setting);
-  auto learner = sac != nullptr ? make_resident_sac(layout, *sac, plan, std::move(storage))
-                                : std::make_unique<StagedLearner>(setting, layout, plan, std::move(storage));
+  std::unique_ptr<Learner> learner;
+  if (const auto* const sac = std::get_if<SacSetting>(&setting)) {
+    learner = make_resident_sac(layout, *sac, plan, std::move(storage));
+  } else if (const auto* const dqn = std::get_if<DqnSetting>(&setting)) {
+    learner = make_resident_dqn(layout, *dqn, plan, std::move(storage));
+  } else {
+    learner = std::make_unique<StagedLearner>(setting, layout, plan, std::move(storage));
+  }
   return with_wrappers(std::move(learner), setting, layout, plan, nullptr);
 }
 

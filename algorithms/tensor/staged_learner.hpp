@@ -4,7 +4,8 @@
 // come back with the last update. No gradient reaches the host, so only a learner that has all samples to itself can
 // work in this way. Its checkpoints are those of the CPU's learners.
 //
-// SAC learns from a replay, so it sends batches in place of rollouts (algorithms/sac/device_sac.hpp).
+// SAC and DQN learn from a replay, so they send batches in place of rollouts (algorithms/sac/device_sac.hpp and
+// algorithms/dqn/resident_dqn.hpp).
 #pragma once
 
 #include <memory>

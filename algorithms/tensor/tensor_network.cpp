@@ -11,6 +11,23 @@ void copy_out(CopyPurpose purpose, const torch::Tensor& tensor, float* target) {
   if (target != nullptr) counted_copy(purpose, tensor.detach(), view_of(target, tensor.sizes()));
 }
 
+void copy_gradients(const std::vector<TensorNetwork::Layer>& layers, float* gradient) {
+  std::vector<torch::Tensor> parts;
+  std::vector<std::int64_t> sizes;
+  for (const TensorNetwork::Layer& layer : layers) {
+    parts.insert(parts.end(), {layer.weight.grad().flatten(), layer.bias.grad()});
+    sizes.insert(sizes.end(), {layer.weight.numel(), layer.bias.numel()});
+  }
+  if (parts.front().is_cuda()) {
+    parts = moved_to(CopyPurpose::kGradients, torch::cat(parts), torch::kCPU).split_with_sizes(sizes);
+  }
+  auto part = parts.begin();
+  for (const TensorNetwork::Layer& layer : layers) {
+    copy_out(*part++, gradient + layer.place.weight_offset);
+    copy_out(*part++, gradient + layer.place.bias_offset);
+  }
+}
+
 TensorNetwork::TensorNetwork(const NetworkLayout& layout, const float* parameters, torch::Device device)
     : layout_(&layout), device_(device) {
   const auto add = [&](const DenseLayer& layer) {

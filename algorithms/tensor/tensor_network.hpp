@@ -80,4 +80,7 @@ class TensorNetwork {
   torch::Tensor log_std_;
 };
 
+// Writes the layers' gradients to their places in the host's flat `gradient`. They leave a GPU in one copy.
+void copy_gradients(const std::vector<TensorNetwork::Layer>& layers, float* gradient);
+
 }  // namespace prl

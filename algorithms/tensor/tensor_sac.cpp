@@ -2,16 +2,15 @@
 
 #include <torch/torch.h>
 
-#include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstdint>
 #include <numbers>
-#include <utility>
 #include <vector>
 
 #include "algorithms/sac/sac.hpp"
 #include "algorithms/tensor/network_device.hpp"
+#include "algorithms/tensor/packed_columns.hpp"
 #include "algorithms/tensor/tensor_mlp.hpp"
 #include "algorithms/tensor/tensor_optimiser.hpp"
 #include "core/policies/action_distribution.hpp"
@@ -19,51 +18,6 @@
 
 namespace prl {
 namespace {
-
-// A SacBatch on the device. Each tensor is [rows][width], and a view of one buffer.
-class BatchTensors {
- public:
-  BatchTensors(const NetworkSpec& spec, int rows, torch::Device device) {
-    const std::int64_t width = 2 * spec.observation_size + 3 * spec.head_size + 2;
-    on_host_ = torch::empty({rows * width}, torch::dtype(torch::kFloat32).pinned_memory(device.is_cuda()));
-    on_device_ = torch::empty({rows * width}, torch::dtype(torch::kFloat32).device(device));
-    const auto* next = on_device_.const_data_ptr<float>();
-    const auto column = [&](int size) {
-      return view_of(std::exchange(next, next + area(rows, size)), {rows, size}, device);
-    };
-    observations = column(spec.observation_size);
-    next_observations = column(spec.observation_size);
-    actions = column(spec.head_size);
-    noise = column(spec.head_size);
-    next_noise = column(spec.head_size);
-    rewards = column(1);
-    discounts = column(1);
-  }
-
-  void send(const SacBatch& batch) {
-    auto* next = on_host_.data_ptr<float>();
-    next = std::copy_n(batch.observations, observations.numel(), next);
-    next = std::copy_n(batch.next_observations, next_observations.numel(), next);
-    next = std::copy_n(batch.actions, actions.numel(), next);
-    next = std::copy_n(batch.noise, noise.numel(), next);
-    next = std::copy_n(batch.next_noise, next_noise.numel(), next);
-    next = std::copy_n(batch.rewards, rewards.numel(), next);
-    std::copy_n(batch.discounts, discounts.numel(), next);
-    counted_copy(CopyPurpose::kTrajectories, on_host_, on_device_);
-  }
-
-  torch::Tensor observations;
-  torch::Tensor next_observations;
-  torch::Tensor actions;
-  torch::Tensor noise;
-  torch::Tensor next_noise;
-  torch::Tensor rewards;
-  torch::Tensor discounts;
-
- private:
-  torch::Tensor on_host_;
-  torch::Tensor on_device_;
-};
 
 using TwinCritics = std::array<TensorMlp, 2>;
 
@@ -91,7 +45,7 @@ class AutogradSac final : public TensorSac {
         targets_(torch::zeros_like(parameters_)),
         gradient_(torch::zeros_like(parameters_)),
         sums_(torch::zeros({3}, parameters_.options())),
-        batch_(layout.spec, rows, parameters_.device()),
+        batch_(columns_of(layout.spec, rows, parameters_.device())),
         policy_({layout.stacks.front(), layout.policy_head}, layout.spec.activation, parameters_, gradient_),
         critics_(critics_on(layout, parameters_, gradient_)),
         constant_critics_(critics_on(layout, parameters_, {})),
@@ -111,7 +65,8 @@ class AutogradSac final : public TensorSac {
 
   void compute_gradient(const SacBatch& batch) override {
     NetworkDevice::run([&] {
-      batch_.send(batch);
+      batch_.send({batch.observations, batch.next_observations, batch.actions, batch.noise, batch.next_noise,
+                   batch.rewards, batch.discounts});
       differentiate();
     });
   }
@@ -149,6 +104,13 @@ class AutogradSac final : public TensorSac {
   }
 
  private:
+  enum : std::uint8_t { kObservations, kNextObservations, kActions, kNoise, kNextNoise, kRewards, kDiscounts };
+
+  static PackedColumns columns_of(const NetworkSpec& spec, int rows, torch::Device device) {
+    const int actions = spec.head_size;
+    return {rows, {spec.observation_size, spec.observation_size, actions, actions, actions, 1, 1}, device};
+  }
+
   struct Sample {
     torch::Tensor actions;    // [rows][actions]
     torch::Tensor log_probs;  // [rows][1]
@@ -166,9 +128,9 @@ class AutogradSac final : public TensorSac {
 
   torch::Tensor soft_returns(const torch::Tensor& alpha) const {
     const torch::NoGradGuard no_gradient;
-    const Sample next = sample(batch_.next_observations, batch_.next_noise);
-    const torch::Tensor next_values = smaller_value(target_critics_, batch_.next_observations, next.actions);
-    return batch_.rewards + batch_.discounts * (next_values - alpha * next.log_probs);
+    const Sample next = sample(batch_[kNextObservations], batch_[kNextNoise]);
+    const torch::Tensor next_values = smaller_value(target_critics_, batch_[kNextObservations], next.actions);
+    return batch_[kRewards] + batch_[kDiscounts] * (next_values - alpha * next.log_probs);
   }
 
   // Each loss reaches only its own network's parameters, so one backward pass of their sum gives both gradients.
@@ -177,12 +139,12 @@ class AutogradSac final : public TensorSac {
     const torch::Tensor alpha =
         static_cast<double>(setting_.temperature) * parameters_.narrow(0, temperature_offset_, 1).exp();
     const torch::Tensor returns = soft_returns(alpha);
-    const torch::Tensor inputs = torch::cat({batch_.observations, batch_.actions}, 1);
+    const torch::Tensor inputs = torch::cat({batch_[kObservations], batch_[kActions]}, 1);
     const torch::Tensor errors = torch::cat({critics_[0].forward(inputs), critics_[1].forward(inputs)}, 1) - returns;
     const torch::Tensor critic_loss = 0.5 * weight * errors.square().sum();
 
-    const Sample own = sample(batch_.observations, batch_.noise);
-    const torch::Tensor values = smaller_value(constant_critics_, batch_.observations, own.actions);
+    const Sample own = sample(batch_[kObservations], batch_[kNoise]);
+    const torch::Tensor values = smaller_value(constant_critics_, batch_[kObservations], own.actions);
     const torch::Tensor policy_loss = weight * (alpha * own.log_probs - values).sum();
     gradient_.zero_();
     (policy_loss + critic_loss).backward();
@@ -203,7 +165,7 @@ class AutogradSac final : public TensorSac {
   torch::Tensor targets_;
   torch::Tensor gradient_;
   torch::Tensor sums_;  // in the order of SacSums
-  BatchTensors batch_;
+  PackedColumns batch_;
   TensorMlp policy_;
   TwinCritics critics_;
   TwinCritics constant_critics_;  // the same weights, for the policy's loss

@@ -52,6 +52,7 @@ Made make_learner_on_tensors(const RuleSetting& setting, const NetworkLayout& la
 extern "C" const prl::TorchLibrary* prl_torch_library() {
   static const prl::TorchLibrary library{
       prl::make_autograd,        prl::has_gpu,           prl::make_learner_on_tensors, prl::describe_torch_gpu,
-      prl::make_staged_rollouts, prl::set_copy_listener, prl::make_autograd_mlp,       prl::make_tensor_sac};
+      prl::make_staged_rollouts, prl::set_copy_listener, prl::make_autograd_mlp,       prl::make_tensor_sac,
+      prl::make_tensor_dqn};
   return &library;
 }

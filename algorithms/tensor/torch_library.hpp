@@ -7,6 +7,7 @@
 #include "algorithms/networks/mlp_passes.hpp"
 #include "algorithms/registry.hpp"
 #include "algorithms/tensor/staged_rollouts.hpp"
+#include "algorithms/tensor/tensor_dqn.hpp"
 #include "algorithms/tensor/tensor_learner.hpp"
 #include "algorithms/tensor/tensor_sac.hpp"
 #include "algorithms/tensor/torch_gpu.hpp"
@@ -28,9 +29,10 @@ struct TorchLibrary {
   std::unique_ptr<StagedRollouts> (*make_staged_rollouts)(const NetworkLayout& layout, const LearnerPlan& plan);
   // The library cannot link the program's accounts, so it is told where to report its copies.
   void (*set_copy_listener)(CopyListener listener);
-  // As make_autograd_mlp() and make_tensor_sac().
+  // As make_autograd_mlp(), make_tensor_sac() and make_tensor_dqn().
   std::unique_ptr<MlpPasses> (*make_autograd_mlp)(const NetworkLayout& layout, const MlpLayout& mlp);
   std::unique_ptr<TensorSac> (*make_tensor_sac)(const NetworkLayout& layout, const SacSetting& setting, int rows);
+  std::unique_ptr<TensorDqn> (*make_tensor_dqn)(const NetworkLayout& layout, const DqnSetting& setting);
 };
 
 // Loads the library, at the first call. Throws std::runtime_error, one line, where that fails.

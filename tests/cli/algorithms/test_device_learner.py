@@ -20,6 +20,8 @@ ANNEALED = "--anneal-learning-rate true --anneal-clip true"
 TRUNCATED = "--env Pendulum-v1 --envs 2 --steps-per-round 500"
 PROCESSES = "--collect processes --workers 2"
 SAC = "--algorithm sac --env Pendulum-v1"
+SOFT_DQN = f"--algorithm dqn {NORMALISED} --tau 0.02 --target-interval 2 --anneal-learning-rate true"
+PRIORITISED = "--algorithm dqn --replay prioritised --first-priority error --n-step 3 --train-every 32"
 REINFORCE = "--algorithm reinforce --env CartPole-v1"
 # With less damping, conjugate gradient magnifies rounding so much that one shard and two differ on the CPU too.
 TRPO = "--algorithm trpo --cg-steps 5 --cg-damping 0.1 --sde false"
@@ -55,8 +57,8 @@ def assert_same_learning(folder, record, expected):
         ),
         (f"{NOISE} --minibatch 10", "tensors"),
         (f"{NOISE} --algorithm vtrace {PROCESSES} --inference learner", "tensors"),
-        (f"--algorithm dqn {PROCESSES}", "autograd"),
-        (f"{NOISE} --algorithm dqn --batch 4 --replay-capacity 100", "autograd"),
+        (f"--algorithm dqn {PROCESSES}", "tensors"),
+        (f"{NOISE} --algorithm dqn --batch 4 --replay-capacity 100", "tensors"),
         ("--env CartPole-v1 --algorithm vtrace --recurrent lstm --steps-per-round 64", "autograd"),
         ("--env Pendulum-v1 --collect mpi --workers 2 --agreement all-reduce", "autograd"),
         ("--env Pendulum-v1 --collect threads --workers 2 --agreement gossip", "autograd"),
@@ -74,8 +76,12 @@ def assert_same_learning(folder, record, expected):
         (f"--algorithm mappo {LEAVERS} --env-arg length=50 --minibatch 16 --shards 8", "autograd"),
         (f"{TRPO} --env Pendulum-v1 {NORMALISED} {PROCESSES} --inference learner", "autograd"),
         (f"{TRPO} --env CartPole-v1 --activation relu --collect mpi --workers 2 --agreement all-reduce", "autograd"),
+        (f"{SOFT_DQN} --dueling true --double-q true --max-gradient-norm 0.1 --learning-starts 300", "tensors"),
+        (f"{PRIORITISED} --double-q false --td-loss squared --target-interval 5", "tensors"),
+        ("--algorithm dqn --collect threads --schedule async --publish-weights false", "tensors"),
+        (f"{SOFT_DQN} --shards 2 --learner-threads 2", "autograd"),
     ],
-    ids=range(25),
+    ids=range(29),
 )
 def test_device_cuda_learns_what_the_cpu_learns(tmp_path, options, learner):
     expected = train(tmp_path, options, RUN, "--save-policy cpu")
@@ -191,7 +197,7 @@ def test_the_first_run_on_a_gpu_checks_the_learners():
 
 
 def test_every_copy_of_the_autograd_learner_is_counted(tmp_path):
-    record = train_on_stand_in(tmp_path, "--algorithm dqn --device cuda --rounds 1", PRL_STAND_IN_LOG="log")
+    record = train_on_stand_in(tmp_path, "--algorithm dqn --shards 2 --device cuda --rounds 1", PRL_STAND_IN_LOG="log")
     sizes = [copy.size for copy in logged_copies(tmp_path / "log")]
     counts = [counted(record, purpose) for purpose in record["communication"]]
     assert tuple(map(sum, zip(*counts, strict=True))) == (sum(sizes), len(sizes))
@@ -214,8 +220,10 @@ def test_a_backward_pass_runs_in_a_thread_with_a_cuda_context(tmp_path):
         (f"--algorithm ippo {SPREAD}", "autograd"),
         (f"--algorithm mappo {SPREAD}", "autograd"),
         (f"{TRPO} --env CartPole-v1", "autograd"),
+        (SOFT_DQN, "tensors"),
+        (PRIORITISED, "tensors"),
     ],
-    ids=range(7),
+    ids=range(9),
 )
 def test_a_checkpoint_goes_on_with_either_device(tmp_path, options, learner):
     def resume(*more):
