@@ -15,8 +15,9 @@
 #   PYTHON=PROGRAM    if it has a torch for CUDA, LibTorch's learners are checked and timed too [python3, then that of .venv]
 #   CUDACXX, CXX, CMAKE_ARGS, JOBS   as for make
 #
-# It needs nvcc 12, GCC 11, CMake 3.25, Ninja or make, and python3, but no other package of the suite. Without a device
-# it prints 'not run: no CUDA device'. The exit status is 1 if a check fails, or if the kernels or the study do not finish.
+# It needs GCC 11, CMake 3.25, Ninja or make, and python3, but no other package of the suite. The kernels also need nvcc 12.
+# Without that, it checks only LibTorch's learners. Without a device it prints 'not run: no CUDA device'.
+# The exit status is 1 if a check fails, or if the first part or the study does not finish.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 build="build-kernels"
@@ -54,14 +55,16 @@ fi
 command -v cmake >/dev/null || stop "cmake is missing: install CMake 3.25 or later"
 command -v "$python" >/dev/null || stop "$python is missing: install Python 3"
 cuda=ON
+why_no_kernels=
 if [ -z "$(tools/find_nvcc.sh)" ]; then
-  [ "$place" = host ] || stop "nvcc is missing: install a CUDA toolkit of version 12 or later, or set CUDACXX to its nvcc"
+  [ "$place" = host ] || why_no_kernels="nvcc is missing: install a CUDA toolkit of version 12 or later, or set CUDACXX to its nvcc"
   cuda=OFF
 fi
 
 newest=$(nvidia-smi --query-gpu=compute_cap --format=csv,noheader 2>/dev/null | grep -E '^[0-9]+\.[0-9]$' | sort -V | tail -n 1 || true)
 if [ "$place" != host ] && [ -n "$newest" ] && [ "${newest/./}" -lt 75 ]; then
-  stop "this machine's GPU has compute capability $newest, and the kernels need 7.5 or later"
+  cuda=OFF
+  why_no_kernels="this machine's GPU has compute capability $newest, and the kernels need 7.5 or later"
 fi
 
 # Prints the folder of a Python's torch if that computes on the GPU, and the flag for the ABI of its std::string.
@@ -75,6 +78,16 @@ END
 torch=$(torch_of "$python")
 if [ -z "$torch" ] && [ -z "${PYTHON:-}" ]; then
   torch=$(torch_of .venv/bin/python)
+fi
+
+first_program=gpu_kernels
+parts=(--kernels "$build/gpu_kernels")
+if [ -n "$why_no_kernels" ]; then
+  [ -n "$torch" ] || stop "$why_no_kernels. LibTorch's learners need no kernels, but a torch that computes on the GPU (docs/gpu.md)"
+  echo "gpu.sh: left out: the kernels and their study, as $why_no_kernels" >&2
+  first_program=gpu_learning
+  parts=()
+  prl=
 fi
 
 generator='Unix Makefiles'
@@ -99,12 +112,11 @@ grep 'GPU kernels:' "$build/configure.log" || true
 # All targets are built together, since one file of kernels takes longest. A failure of LibTorch's learner does not stop the kernels.
 echo "gpu.sh: building with $jobs jobs, which takes some minutes"
 cmake --build "$build" --parallel "$jobs" -- "${go_on[@]}" 2>&1 | tee "$build/build.log" || true
-if ! cmake --build "$build" --parallel "$jobs" --target gpu_kernels >>"$build/build.log" 2>&1; then
+if ! cmake --build "$build" --parallel "$jobs" --target "$first_program" >>"$build/build.log" 2>&1; then
   tail -n 20 "$build/build.log" >&2
   stop "the build failed"
 fi
 
-parts=(--kernels "$build/gpu_kernels")
 if [ -z "$torch" ]; then
   echo "gpu.sh: left out: LibTorch's learner, as $python has no torch that computes on the GPU" >&2
 elif [ ! -x "$build/gpu_learning" ]; then

@@ -23,6 +23,7 @@ NetworkLayout network_for(const RuleSetting& rule, Device device) {
   spec.action_high = {1.0F, 1.0F};
   spec.agents = descriptor.capabilities.multi_agent ? 3 : 0;
   spec.device = device;
+  if (std::holds_alternative<DqnSetting>(rule)) spec.action_kind = ActionKind::kDiscrete;
   if (descriptor.fit_network != nullptr) descriptor.fit_network(rule, spec);
   return NetworkLayout(spec);
 }
@@ -41,6 +42,9 @@ void fill_randomly(const NetworkLayout& layout, const SegmentView& segment) {
     std::generate_n(trajectory.observations, segment.layout().floats(), [&rng] { return rng.uniform(-1.0F, 1.0F); });
     // The first policy gives these actions about this log-probability, so that PPO clips few of them.
     std::fill_n(trajectory.log_probs, kPlan.steps * segment.layout().agents, -2.2F);
+    if (layout.spec.action_kind == ActionKind::kDiscrete) {
+      for (int step = 0; step < kPlan.steps; ++step) trajectory.actions[step] = static_cast<float>(step % 2);
+    }
     keep_agents(trajectory.observations, kPlan.steps);
     keep_agents(trajectory.cut_observations, kPlan.cut_rows);
   }
@@ -74,8 +78,11 @@ std::vector<float> change_of_round(const RuleSetting& rule, Device device) {
 }  // namespace
 
 void check_learners(const Place& place, Report& report) {
-  for (const std::string algorithm : {"reinforce", "sac", "trpo", "ippo", "mappo"}) {
-    const RuleSetting rule = default_setting(algorithm);
+  for (const std::string algorithm : {"reinforce", "sac", "trpo", "ippo", "mappo", "dqn", "ppo", "a2c", "vtrace"}) {
+    RuleSetting rule = default_setting(algorithm);
+    if (auto* const dqn = std::get_if<DqnSetting>(&rule)) {
+      *dqn = {.loss = {}, .learning_starts = 0, .train_every = 8, .target_interval = 4, .adam = {}, .tau = 0.5F};
+    }
     const std::vector<float> seen = change_of_round(rule, place.host ? Device::kEmulated : Device::kCuda);
     const double apart = relative_distance(seen, change_of_round(rule, Device::kCpu));
     report.check(algorithm + "_learner_64x64", apart < 1e-2, apart);

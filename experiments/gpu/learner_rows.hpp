@@ -6,7 +6,7 @@
 
 namespace prl::gpu {
 
-// Adds check/ALGORITHM_learner_64x64 for REINFORCE, SAC, TRPO, IPPO and MAPPO. Both learners get the same round of
+// Adds check/ALGORITHM_learner_64x64 for every algorithm with a network. Both learners get the same round of
 // random numbers, and must change the same parameters alike, to within a hundredth of the change.
 void check_learners(const Place& place, Report& report);
 

@@ -23,6 +23,7 @@
 #include "envs/registry.hpp"
 #include "envs/tabular/optimal_values.hpp"
 #include "envs/tabular/random_mdp.hpp"
+#include "experiments/gpu/context.hpp"
 #include "experiments/gpu/cpu_rows.hpp"
 #include "experiments/gpu/place.hpp"
 #include "experiments/gpu/policy_place_rows.hpp"
@@ -171,20 +172,8 @@ void check_and_time(const Place& place, Report& report) {
   check_large_tables(place, report);
 }
 
-std::string context_of(const Place& place, const prl::CudaDeviceAnswer& answer) {
-  std::string context = "{\"device\": \"the processor in the device's place\"";
-  if (!place.host) {
-    context = "{\"device\": \"" + answer.device->name + "\", \"driver\": \"" + answer.device->driver +
-              "\", \"capability\": \"" + answer.device->capability + "\"";
-  }
-  context += ", \"cuda\": \"" + std::string(prl::cuda_toolkit_version()) + "\"";
-  context += ", \"compiler\": \"" __VERSION__ "\"";
-  return context + ", \"num_cpus\": " + std::to_string(prl::gpu::usable_cpus()) + "}";
-}
-
 // What was measured before an error is kept.
 int make_document(const Place& place, const std::string& context) {
-  std::fprintf(stderr, "{\"context\": %s}\n", context.c_str());
   Report report;
   try {
     check_and_time(place, report);
@@ -208,5 +197,7 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "not run: %s\n", answer.reason.c_str());
     return 3;
   }
-  return make_document(place, context_of(place, answer));
+  std::string fields = prl::gpu::kHostFields;
+  if (!place.host) fields = prl::gpu::device_fields(answer.device->name, answer.device->driver, answer.device->capability);
+  return make_document(place, prl::gpu::announce_context(fields));
 }

@@ -1,5 +1,6 @@
 // LibTorch's learner on the kernels' memory (algorithms/tensor/), checked and timed: gpu_learning [host]. With `host` the
-// processor takes the device's place. It also checks the learners of --device cuda (experiments/gpu/learner_rows.hpp).
+// processor takes the device's place. It also checks the learners of --device cuda (experiments/gpu/learner_rows.hpp),
+// and only those where the kernels cannot run.
 //
 // Prints a document like gpu_kernels'; seconds are of the wall's clock, from the launch that collects a round to the last
 // step of the optimiser, since most of them are the host's, which launches a hundred small kernels an update. Exit status 1
@@ -13,6 +14,8 @@
 
 #include "algorithms/tensor/tensor_learner.hpp"
 #include "device/platform/cuda_device.hpp"
+#include "device/platform/cuda_driver.hpp"
+#include "experiments/gpu/context.hpp"
 #include "experiments/gpu/learner_rows.hpp"
 #include "experiments/gpu/place.hpp"
 #include "experiments/gpu/report.hpp"
@@ -102,6 +105,14 @@ void time_ppo(const Place& place, Report& report) {
   }
 }
 
+int check_without_kernels(const prl::CudaDriver& driver) {
+  const prl::VisibleGpu& gpu = driver.gpus.at(0);
+  const std::string context = prl::gpu::announce_context(prl::gpu::device_fields(gpu.name, driver.version, gpu.capability));
+  Report report;
+  prl::gpu::check_learners(Place{}, report);
+  return report.print(context) ? 0 : 1;
+}
+
 int check_and_time(const Place& place) {
   Report report;
   check_rules(place, report);
@@ -119,7 +130,9 @@ int main(int argc, char** argv) {
     return 2;
   }
   try {
-    if (const prl::CudaDeviceAnswer answer = prl::find_cuda_device(); !answer.device && !place.host) {
+    const prl::CudaDeviceAnswer answer = prl::find_cuda_device();
+    const bool has_kernels = place.host || answer.device;
+    if (!has_kernels && prl::ask_cuda_driver().gpus.empty()) {
       std::fprintf(stderr, "not run: %s\n", answer.reason.c_str());
       return 3;
     }
@@ -127,7 +140,7 @@ int main(int argc, char** argv) {
       std::fprintf(stderr, "not run: LibTorch computes on processors only, or sees no GPU\n");
       return 3;
     }
-    return check_and_time(place);
+    return has_kernels ? check_and_time(place) : check_without_kernels(prl::ask_cuda_driver());
   } catch (const std::exception& error) {
     std::fprintf(stderr, "gpu_learning: %s\n", error.what());
     return 2;

@@ -116,34 +116,38 @@ def _run_study(options: argparse.Namespace, result: GpuResult) -> bool:
 
 
 def _run_parts(options: argparse.Namespace, result: GpuResult) -> int:
-    status = _run_rows(options.kernels, options, result)
+    status = _run_rows(options.kernels or options.learner, options, result)
     if status == _NO_DEVICE:
         return 0
-    is_complete = _note_ending(_KERNELS, status, options.seconds, result)
+    is_complete = _note_ending(_KERNELS if options.kernels else _LEARNER, status, options.seconds, result)
     if not result.rows:
         return 1
     # A LibTorch that does not work is no fault of the kernels, whose figures stand by themselves.
-    if options.learner:
+    if options.kernels and options.learner:
         _note_ending(_LEARNER, _run_rows(options.learner, options, result), options.seconds, result)
     if options.prl and not _run_study(options, result):
         is_complete = False
     failing = [row["name"] for row in result.rows if row.get("error_occurred")]
     if failing:
-        _warn(f"a kernel differs from the CPU, or a training did not reach its return: {', '.join(failing)}")
+        _warn(f"a result differs from the CPU, or a training did not reach its return: {', '.join(failing)}")
     return 0 if is_complete and not failing else 1
 
 
 def _parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    for name in ("--kernels", "--results", "--output"):
+    for name in ("--results", "--output"):
         parser.add_argument(name, type=Path, required=True)
+    parser.add_argument("--kernels", type=Path)
     parser.add_argument("--learner", type=Path)
     parser.add_argument("--prl", type=Path)
     parser.add_argument("--profile", default="default")
     parser.add_argument("--seconds", type=int, required=True)
     parser.add_argument("--commit", required=True)
     parser.add_argument("--host", action="store_true")
-    return parser.parse_args()
+    options = parser.parse_args()
+    if not options.kernels and not options.learner:
+        parser.error("give --kernels, --learner or both")
+    return options
 
 
 def main() -> int:

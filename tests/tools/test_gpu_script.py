@@ -10,8 +10,8 @@ import tarfile
 
 import pytest
 from fake_tools import fake_nvcc, fake_nvidia_smi, script, with_path
-from program import ROOT
-from stand_in import FOLDER
+from program import PRL, ROOT
+from stand_in import FOLDER, TORCH_CUDA, torch_folder
 
 from experiments.machine.gpu import read_kernels
 from plots.records import load_records
@@ -130,6 +130,30 @@ def test_the_real_checks_pass_on_the_stand_in_device_and_are_packed_as_a_stand_i
     document = packed_document(archive)
     assert "stand-in" in archive.name and document["context"]["stand_in"]
     assert len(document["benchmarks"]) >= 2 and not any(row["error_occurred"] for row in document["benchmarks"])
+
+
+def test_without_nvcc_libtorchs_learners_are_checked_and_packed(checkout):
+    torch_folder()
+    if "san" in PRL.parent.name:
+        pytest.skip("a sanitizer must be the first library that is loaded")
+    (checkout / "tools").unlink()
+    script(checkout / "tools/find_nvcc.sh", "true")
+    refused = run_script(checkout, "out", JOBS="1")
+    assert refused.returncode == 1 and "nvcc" in refused.stderr and "torch" in refused.stderr
+
+    script(checkout / "bin/python3", f'[ "$1" != - ] || exec echo /torch -DABI\nexec {sys.executable} -S "$@"')
+    # The product's own program gets the stand-ins for the driver and LibTorch, but none for the kernels.
+    learning = shlex.join(["env", f"LD_PRELOAD={TORCH_CUDA}", str(PRL.parent / "gpu_learning")])
+    script(checkout / "programs/gpu_learning", f"exec {learning}")
+    done = run_script(checkout, "out", JOBS="1")
+    assert done.returncode == 0 and "nvcc" in done.stderr, done.stdout + done.stderr
+    assert "-DPRL_CUDA=OFF" in (checkout / "cmake.log").read_text()
+    (archive,) = (checkout / "out/gpu").glob("*.tar.xz")
+    document = packed_document(archive)
+    differences = {row["name"]: row["difference"] for row in document["benchmarks"]}
+    assert all(differences[f"check/{algorithm}_learner_64x64"] > 0 for algorithm in ("ppo", "dqn", "sac"))
+    assert document["context"]["unfinished"] == []
+    write_report(archive, checkout / "report")
 
 
 def test_without_a_device_nothing_is_written(checkout):
