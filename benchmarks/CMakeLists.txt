@@ -78,7 +78,7 @@ prl_add_benchmark(micro/parameter_meetings prl_mpi_benchmark)
 prl_add_benchmark(micro/parameter_server prl_mpi_benchmark)
 prl_add_benchmark(micro/table_agreements prl_mpi_benchmark)
 prl_add_benchmark(micro/training_round prl_mpi_benchmark)
-target_sources(training_round PRIVATE micro/costly_rounds.cpp micro/round_matrix.cpp)
+target_sources(training_round PRIVATE micro/costly_rounds.cpp micro/large_rounds.cpp micro/round_matrix.cpp)
 prl_add_benchmark(micro/user_module prl_mpi_benchmark)
 # That program looks for its networks beside itself, so it holds no path of the checkout.
 configure_file(../examples/my_net.py my_net.py COPYONLY)

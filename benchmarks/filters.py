@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from difflib import SequenceMatcher
 
 from benchmarks.programs import Benchmark
@@ -23,16 +23,42 @@ _MODE_WORDS = {
     "MPI": "mpi",
     "GPU": "gpu",
 }
-_COST = r"(?:/(?:HalfCheetah-v5|busy:\w+))?"
-_MAIN_MODE = (
-    r"(?:threads|processes|mpi)(?:_agents_shared|_model_experience)?/workers:2|mpi_agents_server/workers:2"
-    r"|gpu(?:_learner|_agents_shared|_model_shared)?/workers:1|auto"
+_COSTLY = r"/(?:HalfCheetah-v5|busy:\w+)"
+# The endings of the rows that have the sizes for which people use a GPU, and what the picture calls them.
+LARGE_SIZES = {
+    "hidden:256x256": "256x256, batch 256",
+    "cnn:Pong-v5": "CNN on Pong",
+    "environments:4096": "4,096 environments",
+}
+LARGE = rf"/(?:{'|'.join(LARGE_SIZES)})"
+_CPU_MODE = (
+    r"(?:threads|processes|mpi)(?:_agents_shared|_model_experience|_rollouts(?=/workers:\d+/busy))?|mpi_agents_server"
 )
-# The rows of the manual's two pictures, by the word that selects them.
+_MAIN_MODE = rf"(?:{_CPU_MODE})/workers:2|gpu(?:_learner|_agents_shared|_model_shared)?/workers:1|auto(?:_rollouts)?"
+_ANY_WORKERS = re.compile(rf"(?P<stem>[^/]+/round/(?:{_CPU_MODE})/workers:(\d+)(?:{_COSTLY})?)(?:/environments:\d+)?")
+# The rows of the manual's two pictures on every machine, by the word that selects them.
 PICTURES = {
-    "five-modes": rf"^[^/]+/round/(?:{_MAIN_MODE}){_COST}$",
+    "five-modes": rf"^[^/]+/round/(?:{_MAIN_MODE})(?:{_COSTLY}|{LARGE})?$",
     "variants": rf"^[^/]+/round/(?!(?:{_MAIN_MODE})$|serial(?:_[a-z]+)?/)\w+/workers:[12](?:/ranks:3)?$",
 }
+
+
+def _with_most_workers(names: Iterable[str]) -> set[str]:
+    """The rows of the five modes that have a worker for each core, which is where the program's rows end."""
+    matches = [match for match in map(_ANY_WORKERS.fullmatch, sorted(names)) if match]
+    # PPO has rows with four workers on any machine.
+    most = max((int(match[2]) for match in matches if not match[0].startswith("ppo/")), default=2)
+    # A row whose workers share their environments evenly sorts after the row that it replaces.
+    by_stem = {match["stem"]: match[0] for match in matches if int(match[2]) == most}
+    return set(by_stem.values())
+
+
+def names_in_picture(names: Sequence[str], picture: str) -> set[str]:
+    """Those of the short names that one of PICTURES shows."""
+    shown = set(filter(re.compile(PICTURES[picture]).search, names))
+    if picture == "five-modes":
+        shown |= _with_most_workers(names)
+    return shown
 
 
 def _in_benchmark_words(pattern: str) -> str:
@@ -69,7 +95,8 @@ def matching(rows: Sequence[Benchmark], pattern: str) -> list[Benchmark]:
         excluded = set(matching(rows, pattern[1:]))
         return [row for row in rows if row not in excluded]
     if pattern in PICTURES:
-        return _search(rows, PICTURES[pattern], with_clock=False)
+        shown = names_in_picture([short_name(row.name) for row in rows], pattern)
+        return [row for row in rows if short_name(row.name) in shown]
     pattern = re.sub(r"(?i)impala|a3c|ape-?x", lambda method: method[0].lower().replace("-", ""), pattern)
     pattern = _in_benchmark_words(pattern)
     # MPI rows have /iterations:N in their names only under mpirun.

@@ -13,7 +13,7 @@ from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
 from matplotlib.patches import Rectangle
 
-from benchmarks.filters import PICTURES
+from benchmarks.filters import LARGE_SIZES, PICTURES, names_in_picture
 from benchmarks.speedup import summarise
 from benchmarks.table import short_name, was_not_run
 from plots.figures.drawing import GREY, style, svg_bytes
@@ -23,8 +23,9 @@ from prl.statistics import Estimate
 
 Matrix = dict[str, dict[str, float]]  # by algorithm and mode; NaN where the machine could not run it
 
-_ROW = re.compile(r"([^/]+)/round/([^/]+)(?:/workers:\d+)?(?:/ranks:(\d+))?(?:/(.+))?")
+_ROW = re.compile(r"([^/]+)/round/([^/]+)(?:/workers:(\d+))?(?:/ranks:(\d+))?(?:/(.+))?")
 _PLACES = FIVE_MODES | {"auto": "auto"}
+_LARGE_COLUMNS = {"serial": "serial", "auto": "auto", "gpu, learner": "--device cuda", "gpu": "--collect gpu"}
 _UNDECIDED = "#c9cdd2"
 _KEY = "Speedup over the serial run.   Blue: faster.   Red: slower.   Grey: undecided.   *: oversubscribed.   "
 _WORDS = {"split": "all-reduce", "remote": "central inference", "free": "async", "kernels": "own kernels"}
@@ -67,20 +68,23 @@ def _cell(result: Mapping[str, Any], has_ranks_without_core: bool) -> float:
 def speedups(results: Sequence[Mapping[str, Any]], picture: str = "", cores: float = math.inf) -> Matrix:
     """The speedups of one of PICTURES, or of both, from repetitions or from their summary.
 
-    A row of the matrix is an algorithm, then a table's source of experience after a comma, then any costly steps
-    after a slash. MPI jobs with more ranks than `cores` count as oversubscribed.
+    A row of the matrix is an algorithm, then a table's source of experience after a comma, then the ending of the
+    benchmark's name, then /workers:W if W is above 2. MPI jobs with more ranks than `cores` count as oversubscribed.
     """
-    drawn = re.compile(PICTURES[picture] if picture else "|".join(PICTURES.values()))
     rows = [dict(result) for result in results]
+    names = [short_name(str(row["name"])) for row in rows]
+    drawn = set().union(*(names_in_picture(names, each) for each in ([picture] if picture else PICTURES)))
     matrix: Matrix = {}
     for result in rows if any("estimate" in row for row in rows) else summarise(rows):
         name = short_name(str(result["name"]))
         match = _ROW.fullmatch(name)
-        if not match or not drawn.search(name) or not ("estimate" in result or was_not_run(result)):
+        if not match or name not in drawn or not ("estimate" in result or was_not_run(result)):
             continue
-        algorithm, mode_name, ranks, cost = match.groups()
+        algorithm, mode_name, workers, ranks, cost = match.groups()
         words = mode_name.split("_")
         row = ", ".join([algorithm, *(word for word in words if word in _EXPERIENCE)]) + (f"/{cost}" if cost else "")
+        if int(workers or 0) > 2:
+            row += f"/workers:{workers}"
         mode = ", ".join(_WORDS.get(word, word) for word in words if word not in _EXPERIENCE)
         matrix.setdefault(row, {})[mode] = _cell(result, int(ranks or 0) > cores)
     return matrix
@@ -105,15 +109,17 @@ def _column_order(mode: str) -> tuple[int, str, int]:
     return [*_VARIANTS, variant].index(variant), variant, list(_PLACES).index(_place(mode))
 
 
-def _row_order(row: str) -> tuple[bool, bool, bool, str]:
-    """Cheap steps come first, and tables last, so that an algorithm has the same line in both panels."""
-    return "/" in row, ", " in row, row.endswith("model"), row
+def _row_order(row: str) -> tuple[bool, bool, str]:
+    """Tables come last, so that an algorithm has the same line with cheap and with costly steps."""
+    return ", " in row, ", agents" not in row, row
 
 
 def _row_name(row: str) -> str:
-    name, _, cost = row.partition("/")
+    name, *endings = row.split("/")
     algorithm, comma, experience = name.partition(", ")
-    return _SPELLINGS.get(algorithm, algorithm.upper()) + comma + experience + (f"\n{cost}" if cost else "")
+    details = ", ".join(LARGE_SIZES.get(ending, ending) for ending in endings)
+    details = re.sub(r"environments:(\d+)", r"\1 envs", details)
+    return _SPELLINGS.get(algorithm, algorithm.upper()) + comma + experience + (f"\n{details}" if details else "")
 
 
 def _write_speedup(axes: Axes, column: int, row: int, value: float, with_interval: bool) -> None:
@@ -187,29 +193,59 @@ def matrix_figure(matrix: Matrix, origin: str = "") -> bytes:
         return svg_bytes(figure)
 
 
-def _explain_missing_gpu_cells(axes: Axes, panel: Matrix) -> None:
-    """A table's agents step inside the GPU's kernel, where CPU time cannot be added to a step."""
-    column = list(_PLACES).index("gpu")
+def _explain_missing_cells(axes: Axes, panel: Matrix) -> None:
+    """A GPU's kernel cannot add CPU time to a step of a table's agents, and auto always learns a table from rollouts."""
     for line, row in enumerate(panel):
-        if ", agents/" in row:
-            axes.text(column, line, "only with\ncheap steps", ha="center", va="center", fontsize=7, color=GREY)
+        for place, part, text in (("gpu", ", agents/", "cheap steps"), ("auto", ", agents", "rollouts")):
+            if part in row:
+                column = list(_PLACES).index(place)
+                axes.text(column, line, f"only with\n{text}", ha="center", va="center", fontsize=7, color=GREY)
+
+
+def _cells_by_place(cells: Mapping[str, float]) -> dict[str, float]:
+    """The GPU's cell collects on the GPU where that was measured, and otherwise only learns there."""
+    by_place = {"serial": 1.0}
+    for mode in sorted(cells):
+        if math.isnan(by_place.get(_place(mode), math.nan)):
+            by_place[_place(mode)] = cells[mode]
+    return by_place
+
+
+def _bands(matrix: Matrix) -> list[tuple[dict[str, str], dict[str, Matrix]]]:
+    """The picture's bands from the top. Each has the headings of its columns by mode, and its panels by title."""
+    two_workers: dict[str, Matrix] = {}
+    more_workers: dict[str, Matrix] = {}
+    large: dict[str, Matrix] = {}
+    for key in sorted(matrix, key=_row_order):
+        row, _, workers = key.partition("/workers:")
+        if row.partition("/")[2] in LARGE_SIZES:
+            title = "Many environments" if "/environments:" in row else "Large networks"
+            large.setdefault(title, {})[row] = {"serial": 1.0} | matrix[key]
+            continue
+        steps = "Costly" if re.search("/(?!environments:)", row) else "Cheap"
+        band = more_workers if workers else two_workers
+        band.setdefault(f"{steps} steps, {workers or 2} workers", {})[row] = _cells_by_place(matrix[key])
+    cpu_places = {place: name for place, name in FIVE_MODES.items() if place != "gpu"}
+    bands = ((cpu_places, more_workers), (_PLACES | {"auto": "auto,\nall cores"}, two_workers), (_LARGE_COLUMNS, large))
+    return [(columns, panels) for columns, panels in bands if panels]
 
 
 def five_modes_figure(matrix: Matrix, origin: str = "") -> bytes:
-    """The picture of the five modes and auto, with cheap steps beside costly ones."""
-    panels: dict[str, Matrix] = {}
-    for row in sorted(matrix, key=_row_order):
-        # An algorithm that collects on the GPU is shown with that, and else with its learner on the GPU.
-        cells = {_place(mode): matrix[row][mode] for mode in sorted(matrix[row], reverse=True)}
-        panels.setdefault("Costly steps" if "/" in row else "Cheap steps", {})[row] = {"serial": 1.0} | cells
-    rows = max(map(len, panels.values()))
+    """The picture of the five modes and auto: with a worker for each core, with two, and at a GPU's sizes."""
+    bands = _bands(matrix)
+    heights = [max(map(len, panels.values())) for _, panels in bands]
     with style("speedups"):
-        figure = plt.figure(figsize=(12, 1.0 + 0.42 * rows), layout="constrained")
-        grid = figure.subplots(1, len(panels), squeeze=False)
-        for axes, (title, panel) in zip(grid.flat, panels.items(), strict=True):
-            _panel(axes, panel, list(_PLACES), with_intervals=True)
-            _explain_missing_gpu_cells(axes, panel)
-            axes.set_title(title)
-            axes.set_ylim(rows - 0.5, -0.5)
+        figure = plt.figure(figsize=(12, 0.3 + 0.8 * len(bands) + 0.42 * sum(heights)), layout="constrained")
+        width = max(len(panels) for _, panels in bands)
+        grid = figure.add_gridspec(len(bands), width, height_ratios=heights, hspace=0.05)
+        for line, (columns, panels) in enumerate(bands):
+            for side, title in enumerate(sorted(panels)):
+                axes = figure.add_subplot(grid[line, side])
+                _panel(axes, panels[title], list(columns), with_intervals=True)
+                axes.set_xticklabels(list(columns.values()))
+                if "auto" in columns:
+                    _explain_missing_cells(axes, panels[title])
+                axes.set_title(title)
+                axes.set_ylim(heights[line] - 0.5, -0.5)
         figure.supxlabel(_KEY + origin, fontsize=9)
         return svg_bytes(figure)

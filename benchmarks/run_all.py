@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from benchmarks.ending import end_with
-from benchmarks.filters import matching, nearest_names
+from benchmarks.filters import LARGE, matching, nearest_names
 from benchmarks.limits.shares import Shares
 from benchmarks.narrowing import MOST_ROWS, launch_until_narrow, width_note
 from benchmarks.needed_programs import build_rows
@@ -38,7 +38,13 @@ if TYPE_CHECKING:
 ROOT = Path(__file__).resolve().parent.parent
 _TIMEOUT_SECONDS = 1800.0
 # Hundreds of rows, and those that start interpreters for one figure, run only where a filter asks for them.
-_BY_FILTER = re.compile(r"^(?!ppo/)[^/]+/round/|^gpu/|^ppo/round/gpu|/update/(lstm|masks)|/dict/|gym:(Taxi|CartPole)|/vector:|/module")
+_BY_FILTER = re.compile(
+    r"^(?!ppo/)[^/]+/round/|^gpu/|^ppo/round/gpu|/update/(lstm|masks)|/dict/|gym:(Taxi|CartPole)|/vector:|/module"
+    rf"|/round/.*{LARGE}"
+)
+_MIN_SECONDS = 0.1
+# The five modes have well over a hundred rows, and should take only a few minutes.
+_MIN_SECONDS_OF_FIVE_MODES = 0.03
 _FILE_OF_PICTURE = {"five-modes": "speedups.svg", "variants": "variants.svg"}
 _NO_ROUNDS = "{} has no rounds with two workers: measure them with --filter=five-modes"
 
@@ -58,8 +64,8 @@ def measuring_parser(name: str, output: Path) -> argparse.ArgumentParser:
     parser.add_argument("--repetitions", type=int, default=REPETITIONS, action=_ExactRepetitions, metavar="N",
                         help=f"repetitions of each benchmark (default: {REPETITIONS}, and more for up to {MOST_ROWS} rows)")  # fmt: skip
     parser.set_defaults(exact_repetitions=False)
-    parser.add_argument("--min-time", type=float, default=0.1, metavar="SECONDS",
-                        help="least time of a repetition (default: 0.1)")  # fmt: skip
+    parser.add_argument("--min-time", type=float, metavar="SECONDS",
+                        help=f"least time of a repetition (default: {_MIN_SECONDS}, and {_MIN_SECONDS_OF_FIVE_MODES} for five-modes)")  # fmt: skip
     parser.add_argument("--list", action="store_true", help="only print the names, and their programs on standard error")
     return parser
 
@@ -212,6 +218,8 @@ def run_selection(everything: list[Benchmark], arguments: argparse.Namespace) ->
     if arguments.filter == ".":
         chosen = [b for b in chosen if not _BY_FILTER.search(b.name)]
     chosen = with_serial_rows(chosen, everything)
+    if arguments.min_time is None:
+        arguments.min_time = _MIN_SECONDS_OF_FIVE_MODES if arguments.filter == "five-modes" else _MIN_SECONDS
     if arguments.repetitions < 1 or not arguments.min_time > 0:
         raise BenchmarkError("give --repetitions of 1 or more and a --min-time above 0")
     arguments.output.mkdir(parents=True, exist_ok=True)

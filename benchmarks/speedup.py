@@ -21,7 +21,7 @@ _SERIAL_ROWS = (
     (r"ppo/round/gpu\w*/workers:1", "ppo/round/serial/workers:1/preset:fast"),
     (r"([^/]+/round)/gpu_(agents|model|pool)_shared/workers:1", r"\1/serial_\2/workers:1/states:4096"),
     (r"(ppo/update/\w+)/divided/.*", r"\1/flat/threads:1"),
-    (r"([^/]+/round)/auto(.*)", r"\1/serial/workers:1\2"),
+    (r"([^/]+/round)/auto(_rollouts)?(.*)", r"\1/serial\2/workers:1\3"),
     (
         r"([^/]+/round)/[a-z]+_(agents|model|pool|rollouts)\w*/workers:\d+(?:/ranks:\d+)?(.*)",
         r"\1/serial_\2/workers:1\3",

@@ -94,7 +94,7 @@ RULES = (
     ),
     Rule("gpu/|[^/]+/round/gpu", "`make limits` measures no GPU", None),
     Rule(
-        "(?!ppo/)[^/]+/round/|ppo/round/(auto|.*/HalfCheetah|.*/preset:)",
+        "(?!ppo/)[^/]+/round/|ppo/round/(auto|.*/HalfCheetah|.*/preset:|.*/environments:4096)",
         "its parts have rows with limits of their own",
         None,
     ),

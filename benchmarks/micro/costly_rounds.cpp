@@ -6,13 +6,13 @@
 //   ALGORITHM/round/auto[/HalfCheetah-v5|/busy:T]   --workers auto, after its first trials
 //   ppo/round/serial/workers:1/preset:fast          the serial row of PPO's GPU rows with cheap steps
 //   q-learning|sarsa/round/MODE_rollouts/workers:W[/busy:20us]   a table from rollouts of Taxi-v4
+//   q-learning|sarsa/round/auto_rollouts/busy:20us               the same with --workers auto
 //
+// Where W workers cannot share the environments evenly, a further row has more of them and ends in /environments:N.
 // MODE is serial, threads, processes, mpi or gpu_learner. The agents of a tabular algorithm share one table, or on
 // MPI a synchronous parameter server.
-#include <optional>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "benchmarks/micro/round_matrix.hpp"
@@ -33,11 +33,6 @@ TrainOptions cheap_options(const std::string& algorithm) {
     options.base.preset = "d4";
   }
   return options;
-}
-
-template <typename Value>
-void give(const std::string& setting, Value value, TrainOptions& options) {
-  options.settings[setting] = std::optional<Value>(std::move(value));
 }
 
 // Each repetition makes its networks anew, and wide orthogonal ones would take longer than the rounds.
@@ -80,38 +75,40 @@ TrainOptions costly_options(const std::string& algorithm) {
   return options;
 }
 
-// MuJoCo is optional, and an environment cannot be divided among any number of workers.
-BenchmarkFunction rounds_of(const TrainOptions& options) {
-  return [options](benchmark::State& state) {
-    std::optional<RunConfiguration> configuration;
-    try {
-      configuration = configure(options);
-    } catch (const UsageError& error) {
-      return skip_as_not_run(state, error.what());
-    }
-    measure(state, *configuration);
-  };
-}
-
-void register_auto(TrainOptions options, const std::string& suffix) {
-  options.base.auto_workers = true;
-  register_local(options.algorithm + "/round/auto" + suffix, rounds_of(options), Clock::kManual);
-}
-
 std::set<int> counts_of(CollectMode collect) { return collect == CollectMode::kSerial ? std::set{1} : worker_counts(); }
+
+// configure() would load MuJoCo, which listing the rows must not need.
+int environments_of(const TrainOptions& options) {
+  const ActionKind actions = options.base.environment == kHalfCheetah ? ActionKind::kContinuous : ActionKind::kDiscrete;
+  for (const RulePreset& preset : presets_of(options.algorithm, options.base.environment, actions)) {
+    if (!options.base.preset.empty() && preset.name != options.base.preset) continue;
+    if (preset.environments > 0) return preset.environments;
+    break;
+  }
+  return options.base.environments;
+}
+
+void register_cpu_modes(const TrainOptions& serial, const std::string& suffix) {
+  const int environments = environments_of(serial);
+  std::set<int> even_counts = worker_counts();
+  std::erase_if(even_counts, [environments](int workers) { return environments % workers != 0; });
+  for (const auto collect : {CollectMode::kSerial, CollectMode::kThreads, CollectMode::kProcesses, CollectMode::kMpi}) {
+    const std::string stem = serial.algorithm + "/round/" + name_of(collect) + (serial.table ? "_rollouts" : "");
+    for (const int workers : counts_of(collect)) {
+      TrainOptions options = serial;
+      set_mode({.collect = collect}, workers, options.base);
+      register_workers(stem, workers, collect == CollectMode::kMpi ? workers : 0, suffix, rounds_of(options));
+    }
+    const auto configured = [serial] { return configure(serial); };
+    register_sweep(stem, {.collect = collect}, environments, even_counts, configured, measure, suffix);
+  }
+}
 
 void register_algorithm(const std::string& algorithm) {
   const TrainOptions serial = costly_options(algorithm);
   const std::string suffix = "/" + (serial.base.environment == kHalfCheetah ? kHalfCheetah : serial.step_cost);
   register_auto(cheap_options(algorithm), "");
-  for (const auto collect : {CollectMode::kSerial, CollectMode::kThreads, CollectMode::kProcesses, CollectMode::kMpi}) {
-    for (const int workers : counts_of(collect)) {
-      TrainOptions options = serial;
-      set_mode({.collect = collect}, workers, options.base);
-      const int ranks = collect == CollectMode::kMpi ? workers : 0;
-      register_workers(algorithm + "/round/" + name_of(collect), workers, ranks, suffix, rounds_of(options));
-    }
-  }
+  register_cpu_modes(serial, suffix);
   TrainOptions on_gpu = serial;
   on_gpu.base.device = Device::kCuda;
   register_gpu(algorithm + "/round/gpu_learner", on_gpu, suffix);
@@ -138,21 +135,14 @@ void register_table(const std::string& algorithm) {
 
 // These are the modes that a Python environment gets.
 void register_table_from_rollouts(const std::string& algorithm, const std::string& step_cost) {
-  const std::string suffix = step_cost == "none" ? "" : "/" + step_cost;
-  for (const auto collect : {CollectMode::kSerial, CollectMode::kThreads, CollectMode::kProcesses, CollectMode::kMpi}) {
-    for (const int workers : counts_of(collect)) {
-      TrainOptions options;
-      options.table = true;
-      options.algorithm = algorithm;
-      options.step_cost = step_cost;
-      options.base.environment = "Taxi-v4";
-      options.base.warmup_rounds = 1;
-      set_mode({.collect = collect}, workers, options.base);
-      const int ranks = collect == CollectMode::kMpi ? workers : 0;
-      const std::string stem = algorithm + "/round/" + name_of(collect) + "_rollouts";
-      register_workers(stem, workers, ranks, suffix, rounds_of(options));
-    }
-  }
+  TrainOptions options;
+  options.table = true;
+  options.algorithm = algorithm;
+  options.step_cost = step_cost;
+  options.base.environment = "Taxi-v4";
+  options.base.warmup_rounds = 1;
+  register_cpu_modes(options, step_cost == "none" ? "" : "/" + step_cost);
+  if (step_cost != "none") register_auto(options, "_rollouts/" + step_cost);
 }
 
 }  // namespace

@@ -56,6 +56,24 @@ void measure(benchmark::State& state, RunConfiguration c) {
   time_rounds(state, c);
 }
 
+// MuJoCo and Atari are optional, and an environment cannot be divided among any number of workers.
+BenchmarkFunction rounds_of(const TrainOptions& options) {
+  return [options](benchmark::State& state) {
+    std::optional<RunConfiguration> configuration;
+    try {
+      configuration = configure(options);
+    } catch (const UsageError& error) {
+      return skip_as_not_run(state, error.what());
+    }
+    measure(state, *configuration);
+  };
+}
+
+void register_auto(TrainOptions options, const std::string& suffix) {
+  options.base.auto_workers = true;
+  register_local(options.algorithm + "/round/auto" + suffix, rounds_of(options), Clock::kManual);
+}
+
 namespace {
 
 // Skips the row if the GPU is missing. A child process probes it, since the driver starts threads, after which forking
@@ -85,7 +103,7 @@ void register_gpu(const std::string& stem, TrainOptions options, const std::stri
                      [options](benchmark::State& state) {
                        const RunConfiguration& c = options.base;
                        const bool needs_torch = c.device == Device::kCuda && c.gpu_kernels == GpuKernels::kDevice;
-                       if (finds_gpu(state, c.needs_gpu(), needs_torch)) measure(state, configure(options));
+                       if (finds_gpu(state, c.needs_gpu(), needs_torch)) rounds_of(options)(state);
                      });
   }
 }
@@ -205,6 +223,7 @@ void register_round_matrix() {
     }
   }
   register_costly_rounds();
+  register_large_rounds();
 }
 
 }  // namespace prl

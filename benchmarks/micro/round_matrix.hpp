@@ -1,10 +1,13 @@
-// What the rows of round_matrix.cpp share with those of costly_rounds.cpp.
+// What the rows of round_matrix.cpp share with those of costly_rounds.cpp and large_rounds.cpp.
 #pragma once
 
 #include <benchmark/benchmark.h>
 
+#include <optional>
 #include <string>
+#include <utility>
 
+#include "benchmarks/micro/support/mpi_harness.hpp"
 #include "runner/cli/tabular_options.hpp"
 #include "runner/cli/train_options.hpp"
 #include "runner/config/cell_matrix.hpp"
@@ -17,8 +20,19 @@ inline constexpr int kLocalAgentSteps = 256;
 // The options of the cell's row with cheap steps.
 TrainOptions options_of(const Cell& cell, int workers);
 
+template <typename Value>
+void give(const std::string& setting, Value value, TrainOptions& options) {
+  options.settings[setting] = std::optional<Value>(std::move(value));
+}
+
 // Times rounds that all do the same work.
 void measure(benchmark::State& state, RunConfiguration c);
+
+// Times the options' rounds, or skips the row with the reason why this machine cannot run them.
+BenchmarkFunction rounds_of(const TrainOptions& options);
+
+// Registers ALGORITHM/round/autoSUFFIX, which is the options' run with --workers auto.
+void register_auto(TrainOptions options, const std::string& suffix);
 
 // Registers STEM/workers:1SUFFIX for a GPU, and the same with its kernels on the host.
 void register_gpu(const std::string& stem, TrainOptions options, const std::string& suffix = "");
@@ -28,5 +42,8 @@ void measure_table(benchmark::State& state, TabularOptions options);
 
 // Registers the rows of costly_rounds.cpp.
 void register_costly_rounds();
+
+// Registers the rows of large_rounds.cpp.
+void register_large_rounds();
 
 }  // namespace prl

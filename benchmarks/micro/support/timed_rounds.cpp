@@ -186,7 +186,8 @@ std::set<int> worker_counts() {
 
 void register_sweep(const std::string& stem, const ParallelMode& mode, int environments, const std::set<int>& present,
                     const std::function<RunConfiguration()>& configure,
-                    const std::function<void(benchmark::State&, const RunConfiguration&)>& measure) {
+                    const std::function<void(benchmark::State&, const RunConfiguration&)>& measure,
+                    const std::string& cost) {
   const bool serial = mode.collect == CollectMode::kSerial;
   std::set<int> serial_environments = {environments};
   for (const int count : worker_counts()) {
@@ -195,11 +196,12 @@ void register_sweep(const std::string& stem, const ParallelMode& mode, int envir
     if (serial && !serial_environments.insert(shared).second) continue;
     const int workers = serial ? 1 : count;
     const std::string suffix = shared == environments ? "" : "/environments:" + std::to_string(shared);
-    register_workers(stem, workers, ranks_of(mode, workers), suffix, [=](benchmark::State& state) {
-      RunConfiguration configuration = configure();
-      set_mode(mode, workers, configuration);
-      set_environments(shared, configuration);
+    register_workers(stem, workers, ranks_of(mode, workers), cost + suffix, [=](benchmark::State& state) {
+      RunConfiguration configuration;
       try {
+        configuration = configure();
+        set_mode(mode, workers, configuration);
+        set_environments(shared, configuration);
         validate(configuration);
       } catch (const UsageError& error) {
         return skip_as_not_run(state, error.what());

@@ -33,10 +33,11 @@ std::set<int> worker_counts();
 
 // Registers the rows of `mode` with more than two workers, except the counts in `present`. `configure` gives the run
 // with up to two workers, which has `environments` environments. If the workers cannot share these evenly, the row gets
-// more of them and ends in /environments:N. The serial mode gets a row for each such N.
+// more of them and ends in /environments:N. The serial mode gets a row for each such N. `cost` precedes that ending.
 void register_sweep(const std::string& stem, const ParallelMode& mode, int environments, const std::set<int>& present,
                     const std::function<RunConfiguration()>& configure,
-                    const std::function<void(benchmark::State&, const RunConfiguration&)>& measure);
+                    const std::function<void(benchmark::State&, const RunConfiguration&)>& measure,
+                    const std::string& cost = "");
 
 // Registers a row for every algorithm and mode of `prl list`, except PPO on the CPU (see round_matrix.cpp).
 void register_round_matrix();
