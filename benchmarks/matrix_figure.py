@@ -194,7 +194,7 @@ def matrix_figure(matrix: Matrix, origin: str = "") -> bytes:
 
 
 def _explain_missing_cells(axes: Axes, panel: Matrix) -> None:
-    """A GPU's kernel cannot add CPU time to a step of a table's agents, and auto always learns a table from rollouts."""
+    """A GPU's kernel cannot add CPU time to an agent's step, and auto always learns a table from rollouts."""
     for line, row in enumerate(panel):
         for place, part, text in (("gpu", ", agents/", "cheap steps"), ("auto", ", agents", "rollouts")):
             if part in row:

@@ -160,7 +160,7 @@ def test_rounds_sweep_the_workers_up_to_the_cores():
     assert set(map(serial_name, names)) <= names
     modes = [{name.split("/workers")[0] for name in names if f"/workers:{count}" in name} for count in (2, 4, 6)]
     assert modes[0] == modes[1] == modes[2]
-    pattern = "^a2c/round/(serial|processes_split)/.*environments"
+    pattern = "^a2c/round/(serial|processes_split)/workers:./environments:18/"
     ended = launch("training_round", 0, machine, filter=pattern, min_time=MIN_TIME, format="json")
     serial, parallel = json_rows(ended.stdout)
     assert parallel["steps/s"] * seconds(parallel) == pytest.approx(serial["steps/s"] * seconds(serial))
