@@ -167,7 +167,8 @@ def _suite_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ...]
     only = chosen_names(options.only, studies)
     check_output(task.output, None, task.is_quick)
     if task.is_quick:
-        task = replace(task, deadline=time.monotonic() + measuring_seconds(task.build.physical_cores))
+        with_gpu = bool(task.build.gpus) and not task.build.cuda_reason
+        task = replace(task, deadline=time.monotonic() + measuring_seconds(task.build.physical_cores, with_gpu))
     for index, study in enumerate(studies):
         counts = (cell.count(amounts, sys.maxsize) for cell in study.cells for amounts in study.amounts.values())
         if study.name in only and not any(counts):

@@ -24,6 +24,7 @@ HEADLINE_GROUP = "cheetah"
 # No run continues after this many seconds. The plan is sized to end sooner on two slow cores.
 MEASURING_SECONDS = 360.0
 _CURVE_SECONDS = 240.0  # the extra time on a machine that has enough cores for the scaling curve
+_GPU_SECONDS = 180.0  # the extra time on a machine that can learn on a GPU
 _FEWEST_CURVE_CORES = 4
 _WORKERS_PER_TURN_ROUND = 16
 CURVE_GROUP = "curve"
@@ -60,8 +61,9 @@ def is_quick(plan: Mapping[str, Any]) -> bool:
     return plan.get("profile", {}).get("name") == QUICK and not plan.get("only_studies")
 
 
-def measuring_seconds(cores: int) -> float:
-    return MEASURING_SECONDS + (_CURVE_SECONDS if cores >= _FEWEST_CURVE_CORES else 0.0)
+def measuring_seconds(cores: int, with_gpu: bool = False) -> float:
+    seconds = MEASURING_SECONDS + (_CURVE_SECONDS if cores >= _FEWEST_CURVE_CORES else 0.0)
+    return seconds + _GPU_SECONDS if with_gpu else seconds
 
 
 def grid_workers(cores: int) -> int:
@@ -75,6 +77,10 @@ def is_in_grid(cell_name: str) -> bool:
 
 def is_in_curve(cell_name: str) -> bool:
     return cell_name.startswith(f"{GRID_STUDY}.{CURVE_GROUP}-")
+
+
+def has_large_network(cell_name: str) -> bool:
+    return cell_name.startswith(f"{GRID_STUDY}.large_")
 
 
 def _with_curve_counts(cell: StudyCell, cores: int) -> StudyCell:
@@ -93,7 +99,7 @@ def _with_longer_turns(cell: StudyCell, cores: int) -> StudyCell:
 
 
 def _grid_and_curve(study: Study, cores: int) -> Study:
-    cells = [cell for cell in study.cells if is_in_grid(cell.name)]
+    cells = [cell for cell in study.cells if is_in_grid(cell.name) or has_large_network(cell.name)]
     if cores >= _FEWEST_CURVE_CORES:
         curve = [_with_curve_counts(cell, cores) for cell in study.cells if is_in_curve(cell.name)]
         cells += [_with_longer_turns(cell, cores) for cell in curve]
@@ -112,6 +118,13 @@ def _with_whole_rounds(cell: StudyCell) -> StudyCell:
     return replace(cell, options=tuple(options.items()), seconds=cell.seconds + _WHOLE_ROUND_SECONDS / cell.workers)
 
 
+def _with_one_ending(cell: StudyCell) -> StudyCell:
+    """A stopwatch's row that is to train a given number of rounds must not stop earlier at the target."""
+    if not (cell.times_whole_runs and cell.option("stop-after")):
+        return cell
+    return replace(cell, options=tuple((name, value) for name, value in cell.options if name != "stop-at-return"))
+
+
 def quick_studies(studies: Iterable[Study], workers: int) -> list[Study]:
     """The quick profile's studies on a machine that has a core for each of so many workers."""
     by_name = {study.name: study for study in studies}
@@ -120,7 +133,7 @@ def quick_studies(studies: Iterable[Study], workers: int) -> list[Study]:
     computing = [name for name, cores in _COMPUTING_CELLS.items() if cores <= workers]
     rows += tuple(_with_whole_rounds(cell) for cell in ppo.cells if cell.name in computing)
     stopwatch = by_name[STOPWATCH_STUDY]
-    headline_rows = tuple(cell for cell in stopwatch.cells if cell.group == HEADLINE_GROUP)
+    headline_rows = tuple(_with_one_ending(cell) for cell in stopwatch.cells if cell.group == HEADLINE_GROUP)
     return [
         replace(ppo, cells=rows, headline=False),
         _grid_and_curve(by_name[GRID_STUDY], workers),
@@ -134,7 +147,7 @@ def studies_of_profile(studies: Iterable[Study], profile: str, cores: int) -> li
         return quick_studies(studies, cores)
     planned = []
     for study in studies:
-        cells = [cell for cell in study.cells if not is_in_curve(cell.name)]
+        cells = [_with_one_ending(cell) for cell in study.cells if not is_in_curve(cell.name)]
         if "grid_launches" not in study.amounts.get(profile, {}):
             cells = [cell for cell in cells if not is_in_grid(cell.name)]
         planned.append(replace(study, cells=tuple(cells)))

@@ -99,7 +99,7 @@ def check_digests(records: Path) -> DigestCheck:
     gpu_cells = {name for name, cell in plan["cells"].items() if learns_on_gpu(cell)}
     gpu_records = {run["record"] for run in plan["runs"] if run["cell"] in gpu_cells}
     check = DigestCheck(failed=len(plan["failures"].keys() - gpu_records))
-    check.unchecked["with a learner on the GPU, which rounds differently"] = len(gpu_records)
+    check.unchecked["for the comparison with the GPU, which rounds differently"] = len(gpu_records)
     check.unchecked["that the time limit left out, which the same command would add"] = plan.get("postponed", 0)
     by_serial_run = defaultdict(list)
     for run in plan["runs"]:

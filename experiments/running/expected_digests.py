@@ -147,6 +147,8 @@ def serial_runs(profile: Profile, build: Build) -> list[str]:
         for study in quick_studies(studies, workers):
             amounts = study.amounts_of(profile)
             for cell in study.cells_on(build):
+                if cell.only_with_gpu:
+                    continue
                 for replicate in range(1, cell.count(amounts, workers) + 1):
                     found.add(serial_equivalent(cell.arguments(amounts, replicate, StepCosts())))
     return sorted(found - {""})

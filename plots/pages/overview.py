@@ -140,6 +140,7 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         Paragraph(amended_link(material.claims, amendments)),
         Heading(2, "Whole trainings in each parallel mode"),
         *(headline or [stopwatch.STOPWATCH]),
+        *stopwatch.large_network_blocks(records),
         Bullets(tuple(links)),
         *document_blocks(tables, figures),
         *_claim_blocks(material, amendments),

@@ -259,6 +259,7 @@ def results_of(material: Material) -> _Results:
     if trainings := stopwatch.timed_trainings(records):
         evidence = [*stopwatch.after_headline([opening, *tables]), *evidence]
         answer = [*stopwatch.page_blocks(trainings), *curve_answer(records), stopwatch.method_block(trainings)]
+    answer += stopwatch.large_network_blocks(records)
     warning_blocks = [*_left_out(records), *map(Paragraph, warnings)]
     return _Results(busy_machine, warning_blocks, answer, evidence, _ppo_blocks(material, reference))
 

@@ -6,13 +6,16 @@ import os
 from collections.abc import Iterable
 from pathlib import Path
 
-from experiments.planning.quick import HEADLINE_GROUP, STOPWATCH_STUDY
+from experiments.planning.quick import GRID_STUDY, HEADLINE_GROUP, STOPWATCH_STUDY
+from plots.estimates.declared import built_in_table
+from plots.pages.not_run import without_empty_rows
 from plots.pages.standard import whole_runs
 from plots.pages.standard.groups import Group, groups_of
 from plots.pages.standard.stopwatch import returns_figure
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Block, Details, Heading, MethodNotes, Paragraph
 from plots.render.text import Link, literal
+from plots.tables.declared import filled_table
 
 _RESULTS = Path(__file__).resolve().parents[2] / "results"
 _STORED_PAGE = f"reference/{STOPWATCH_STUDY}/report"
@@ -46,6 +49,12 @@ def missing_headline(records: RecordSet) -> list[Block]:
     if not reason or timed_trainings(records):
         return []
     return [Paragraph(f"**PPO on HalfCheetah-v5 was not timed:** {reason.rstrip('.')}.")]
+
+
+def large_network_blocks(records: RecordSet) -> list[Block]:
+    """The table of networks on which a GPU can win, unlike on the headline's. It is [] on a machine without a GPU."""
+    declared = built_in_table(GRID_STUDY, f"{GRID_STUDY}.large_networks")
+    return without_empty_rows([filled_table(declared, records.as_measured(GRID_STUDY))])
 
 
 def _answer(group: Group) -> str:

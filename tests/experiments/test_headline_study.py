@@ -86,6 +86,7 @@ def test_the_timed_seed_is_the_stored_median_and_is_trained_in_the_same_way(grou
     assert int(serial.option("seed")) == seed
     timed = [run for cell, runs in records.runs.items() if f".{group}-" in cell for run in runs.values()]
     assert {run["parameters_digest"] for run in timed} == {digest}
+    assert {run["counts"]["rounds"] for run in timed} == {int(CELLS[f"{group}-gpu-{{workers}}"].option("stop-after"))}
 
 
 def test_stable_baselines_has_the_settings_and_the_stopping_rule_of_the_serial_row():

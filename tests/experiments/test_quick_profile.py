@@ -127,7 +127,8 @@ def test_only_a_machine_with_a_gpu_plans_rows_that_learn_on_it(profile):
     without = study.plan(model_build())
     with_gpu = study.plan(replace(model_build(), gpus=("A100",)))
     added = with_gpu["cells"].keys() - without["cells"].keys()
-    assert added and all(with_gpu["cells"][name]["options"]["device"] == "cuda" for name in added)
+    on_cpu = {name for name in added if "device" not in with_gpu["cells"][name]["options"]}
+    assert on_cpu == {f"workers.large_{task}-{mode}" for task in ("sac", "cnn") for mode in ("serial", "auto")} < added
     assert "cuda" not in json.dumps(without) and not added & with_gpu["unavailable"].keys()
     assert added <= study.reasons(replace(model_build(), gpus=("A100",), cuda_reason="no LibTorch")).keys()
 

@@ -10,7 +10,7 @@ from plots.pages import scaling_curve
 
 def test_auto_stands_at_the_most_threads_that_it_could_choose(monkeypatch):
     planned = studies_of_profile(load_studies(), QUICK, 6)[1].cells
-    (auto,) = [cell.name for cell in planned if cell.option("workers") == "auto"]
+    (auto,) = [cell.name for cell in planned if cell.option("workers") == "auto" and cell.group == "curve"]
     speedups = {"workers.curve-threads-2": 1.5, "workers.curve-threads-4": 2.5, auto: 4.5}
     measured = {cell: Measured(value, value - 0.1, value + 0.1, 5) for cell, value in speedups.items()}
     monkeypatch.setattr(scaling_curve, "Estimates", lambda _: SimpleNamespace(of=lambda _, cell: measured[cell]))

@@ -7,6 +7,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
+from experiments.criteria.quantities import QUANTITIES
+from experiments.planning.quick import STOPWATCH_STUDY
+from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.notes import listed
@@ -71,9 +74,22 @@ def _has_failed(group: Group, cell: Cell) -> bool:
     return any(run["cell"] == cell.name and run["record"] in plan["failures"] for run in plan["runs"])
 
 
+def _is_gpu_row(group: Group, cell: Cell) -> bool:
+    """Whether this is the built-in study's row on a GPU, which is to train the serial run's steps."""
+    return group.study == STOPWATCH_STUDY and cell.configuration.get("device", "cpu") != "cpu"
+
+
+def _has_other_steps(group: Group, cell: Cell) -> bool:
+    runs = [*cell.runs.values(), *_baseline(group).runs.values()]
+    return len({run["counts"]["environment_steps"] for run in runs}) > 1
+
+
 def _comparable(group: Group, cell: Cell) -> Cell:
-    """The row, without its speedup if it did other work than the baseline and either of them missed the target."""
-    if not _has_other_weights(group, cell) or (_holds_target(cell) and _holds_target(_baseline(group))):
+    """The row, without its speedup unless it did the baseline's work or both of them trained to the target."""
+    if _is_gpu_row(group, cell):
+        if not _has_other_steps(group, cell):
+            return cell
+    elif not _has_other_weights(group, cell) or (_holds_target(cell) and _holds_target(_baseline(group))):
         return cell
     return replace(cell, estimates={name: row for name, row in cell.estimates.items() if name != "run_speedup"})
 
@@ -83,7 +99,8 @@ def _label(group: Group, cell: Cell) -> str:
     marks = {
         "oversubscribed": cell.oversubscribed,
         "other weights": has_other_weights,
-        "missed the target": has_other_weights and not _holds_target(cell),
+        "missed the target": has_other_weights and not _holds_target(cell) and not _is_gpu_row(group, cell),
+        "other steps": _is_gpu_row(group, cell) and _has_other_steps(group, cell),
     }
     if found := [mark for mark, applies in marks.items() if applies]:
         return f"{cell.label} ({', '.join(found)})"
@@ -150,7 +167,24 @@ def command(group: Group) -> TableCommand:
     return TableCommand(tuple(map(literal, lines)))
 
 
+def gpu_sentences(group: Group) -> Iterator[str]:
+    """What the GPU itself gained. Its row's speedup also has the gain of the rollout threads."""
+    for cell in group.measured:
+        if not _is_gpu_row(group, cell):
+            continue
+        gain = Estimates(group.records).of(f"{group.study}.gpu_learning", cell.name)
+        if gain and not gain.faults:
+            yield (
+                f"The GPU's row collects as the threads' row does. It learned {hundredths_with_interval(gain)} "
+                f"times as fast as that row, and ended at a return of {whole(QUANTITIES['last_return'](cell.record))}."
+            )
+
+
 def sentence(group: Group) -> str:
+    return " ".join([_speedup_sentence(group), *gpu_sentences(group)])
+
+
+def _speedup_sentence(group: Group) -> str:
     """A sentence with the baseline's time and the range of the speedups. One seed cannot rank modes that are close."""
     baseline = _baseline(group)
     run = f"The {literal(baseline.label)} run"

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from experiments.criteria.documents import Documents
+from experiments.planning.quick import has_large_network
 from experiments.planning.study import Study
 from experiments.planning.table import Values
 from plots.estimates.measured import Measured
@@ -31,6 +32,15 @@ def _modes_of(rules: Rules, group: str) -> Iterator[Values]:
 
 def network_rows(rules: Rules, parameters: Values) -> Iterator[Values]:
     return _modes_of(rules, "transformer")
+
+
+def large_network_rows(rules: Rules, parameters: Values) -> Iterator[Values]:
+    """Only the plan of a machine with a GPU has these rows."""
+    cells = [cell for name, cell in rules.records.plan["cells"].items() if has_large_network(name)]
+    for cell in sorted(cells, key=lambda cell: (cell["title"], not cell["name"].endswith("-serial"), cell["name"])):
+        name = cell["name"].partition(".")[2]
+        mode = f"GPU, {cell['workers']} threads" if "device" in cell["options"] else name.partition("-")[2]
+        yield {"cell": name, "group": cell["group"], "training": cell["title"], "mode": mode}
 
 
 def sweep_rows(rules: Rules, parameters: Values) -> Iterator[Values]:
