@@ -15,6 +15,7 @@ import fcntl
 import io
 import json
 import os
+import shutil
 import subprocess
 import sys
 import textwrap
@@ -141,8 +142,9 @@ def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Prog
     unknown = {run.record for run in runs if run.record in due and not run.estimate_seconds}
     to_go = "the first runs will tell how long it takes" if unknown else f"about {clock(progress.seconds_left())} to go"
     where = f"profile {task.profile.name} on {machine['cpu']}, {machine['usable_cores']} usable cores"
+    columns = min(_WIDTH, shutil.get_terminal_size().columns) if sys.stdout.isatty() else _WIDTH
     amount = f"{len(runs)} runs, {sum(run.record not in due for run in runs)} up to date, {to_go}"
-    print(f"{where}: {amount}" if len(f"{where}: {amount}") <= _WIDTH else f"{where}:\n  {amount}")
+    print(f"{where}: {amount}" if len(f"{where}: {amount}") <= columns else f"{where}:\n  {amount}")
     if len(task.hosts) > 1 or any(host.hostfile for host in task.hosts):
         hosts = ", ".join(f"{host.name} ({host.cores} cores)" for host in task.hosts)
         print(f"hosts: {hosts}; {sum(bool(run.hosts) for run in runs)} runs span several, and the others stay on the first")
@@ -196,7 +198,7 @@ def _countdown(task: Task, stages: list[Stage], due: set[str], slower: float) ->
         further = USUAL_CLOSE_VERDICTS * BUDGET_SECONDS * task.profile.budget_factor + _JUDGING_SECONDS
         left[RESERVE] = (RESERVE, share * further * slower)
         left[_REPORT] = (_REPORT, _REPORT_SECONDS * slower)
-    return Progress(left)
+    return Progress(left, by_stage=not task.outside)
 
 
 def _check_launchers(task: Task, due: list[Run]) -> None:

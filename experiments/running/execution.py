@@ -69,6 +69,7 @@ class Execution:
     _latest_loads: deque[float] = field(default_factory=lambda: deque(maxlen=_LATEST_RUNS))
     _warned_of_load: bool = False
     first_pass_was_cut: bool = False  # by the deadline, so the same budget would get no further
+    _whole_runs: dict[str, Launch] = field(default_factory=dict)  # by record: the whole trainings that take turns now
 
     @property
     def running(self) -> Path:
@@ -95,9 +96,10 @@ class Execution:
             return True
 
     def command(self, run: Run) -> list[str]:
-        silent = () if run.program else ("--progress", "none")
+        style = "plain" if getattr(run.cell, "times_whole_runs", False) else "none"
+        progress = () if run.program else ("--progress", style)
         record = os.path.relpath(self.running / run.record)
-        command = [*import_settings(run.program), *self.words(run), *silent, "--record", record]
+        command = [*import_settings(run.program), *self.words(run), *progress, "--record", record]
         if run.record_kind == COMMAND:
             command += ["--outputs", str(self.records.parent / "runs")]
         return command_across(run.hosts, run.ranks, command, self.build.program) if run.hosts else command
@@ -144,7 +146,7 @@ class Execution:
         """A pass is one launch of every row. If any of its runs is due, all are done, so that they take turns."""
         rounds = max(run.turn_rounds for run in stage.runs)
         whole_runs = any(getattr(run.cell, "times_whole_runs", False) for run in stage.runs)
-        taking = TurnTaking(rounds, lambda: progress.running([f"{stage.title}, in turns"]), whole_runs)
+        taking = TurnTaking(rounds, partial(self._show_turns, stage, progress), whole_runs)
 
         def take(_: str, index: int) -> bool:
             planned = [run for run in stage.runs if run.replicate == index + 1]
@@ -169,6 +171,17 @@ class Execution:
 
         return Series(take, {stage.title: max(run.replicate for run in stage.runs)})
 
+    def _show_turns(self, stage: Stage, progress: Progress) -> None:
+        rows = []
+        spent = 0.0
+        width = max(len(run.cell.name) for run in stage.runs)
+        for run in stage.runs:
+            if launch := self._whole_runs.get(run.record):
+                mode = run.cell.name.ljust(width).removeprefix(f"{stage.study}.{stage.group}-")
+                rows.append(f"  {mode} {launch.status()}")
+                spent += min(launch.seconds, run.estimate_seconds)
+        progress.running([f"{stage.title}, in turns"], rows, spent)
+
     def _run_in_turns(self, runs: list[Run], taking: TurnTaking, progress: Progress) -> None:
         # The baseline is a group's first row. In the middle of the order, its turns are nearest to all others.
         middle = len(runs) // 2
@@ -178,11 +191,14 @@ class Execution:
             command = [*self._scratch.mpi_settings, *self.command(run)]
             program = WarmProgram(folder=self._scratch.folder)
             launches.append(Launch(command, partial(self._allowed_seconds, run), program=program))
+            if taking.whole_runs:
+                self._whole_runs[run.record] = launches[-1]
         seen: dict[str, Any] = {"sitting": self.sitting, "started_at": datetime.now(UTC).timestamp()}
         before = self._cores.look()
         watch = LoadWatch(os.sched_getaffinity(0))
         begin = time.monotonic()
         taking.run(launches)
+        self._whole_runs.clear()
         seconds = time.monotonic() - begin
         if time.monotonic() >= self.deadline and not self._taken:
             self.first_pass_was_cut = True
@@ -196,7 +212,7 @@ class Execution:
             if taking.whole_runs:
                 turns["spans"] = launch.program.spans
             reason = launch.failure or self._accept(run, seen | {"turns": turns})
-            own_seconds = sum(span for _, span in launch.program.spans) if taking.whole_runs else seconds / len(runs)
+            own_seconds = launch.seconds if taking.whole_runs else seconds / len(runs)
             self._note(run, reason, own_seconds, 1.0, progress)
 
     def _repeat_pass(self, stages: Sequence[Stage], cells: set[str], replicate: int, progress: Progress) -> None:

@@ -1,16 +1,19 @@
-"""What is being done and how long it will take: one changing line on a terminal, one line a run elsewhere."""
+"""What is being done and how long it will take: changing lines on a terminal, and a log elsewhere."""
 
 from __future__ import annotations
 
 import shutil
 import sys
 import time
+from collections.abc import Sequence
 from statistics import median
 from typing import TextIO
 
 from prl.interleave import clock
 
 _REDRAW_SECONDS = 0.5
+# Stages are interleaved and end together, so a log by stages also says this often how far they are.
+_LOG_SECONDS = 60.0
 # One kind of run may be badly guessed, so it takes several to tell the machine's speed.
 _KINDS_FOR_A_PACE = 3
 
@@ -21,9 +24,13 @@ def warn(text: str) -> None:
 
 
 class Progress:
-    """`estimates`: guessed seconds of every run that is to be done, by kind of run, each as {key: seconds}."""
+    """`estimates`: guessed seconds of every run that is to be done, by kind of run, each as {key: seconds}.
 
-    def __init__(self, estimates: dict[str, tuple[str, float]], stream: TextIO | None = None):
+    With `by_stage`, a log gets a line for each kind of run, and not for each run.
+    """
+
+    def __init__(self, estimates: dict[str, tuple[str, float]], stream: TextIO | None = None, by_stage: bool = False):
+        self._by_stage = by_stage
         self._stream = stream or sys.stdout
         self._terminal = self._stream.isatty()
         self._left = dict(estimates)
@@ -32,6 +39,7 @@ class Progress:
         self._started = time.monotonic()
         self._taken: dict[str, list[float]] = {}  # by kind: seconds guessed, seconds taken
         self._drawn = 0.0
+        self._said = self._started
 
     def seconds_left(self, keys: set[str] | None = None) -> float:
         """Guesses of what is to be done, or of `keys`, each kind corrected by what its finished runs took.
@@ -46,16 +54,21 @@ class Progress:
     def say(self, text: str) -> None:
         """A line that stays."""
         self._clear()
+        self._said = time.monotonic()
         print(text, file=self._stream, flush=True)
 
-    def running(self, titles: list[str]) -> None:
-        """Redraws the changing line. Nothing happens where the output is no terminal."""
+    def running(self, titles: list[str], rows: Sequence[str] = (), spent: float = 0.0) -> None:
+        """Redraws a terminal's changing line and the `rows` below it. Unfinished runs have `spent` so many seconds."""
         now = time.monotonic()
         if not self._terminal or now - self._drawn < _REDRAW_SECONDS:
             return
         self._drawn = now
-        line = f"{self._counts()}  {' | '.join(titles)}"
-        self._stream.write("\r\x1b[K" + line[: shutil.get_terminal_size().columns - 1])
+        size = shutil.get_terminal_size()
+        lines = [f"{self._counts(spent)}  {' | '.join(titles)}", *rows][: size.lines]
+        self._clear()
+        self._stream.write("\n".join(line[: size.columns - 1] for line in lines))
+        # The cursor goes back up to the first line, from which _clear() erases.
+        self._stream.write("\x1b[A" * (len(lines) - 1) + "\r")
         self._stream.flush()
 
     def finished(self, key: str, title: str, seconds: float, share: float = 1.0, note: str = "") -> None:
@@ -67,8 +80,14 @@ class Progress:
         self._done += 1
         if note:
             self.say(f"{self._counts()}  {title}: {note}")
-        elif not self._terminal:
+        elif self._terminal:
+            return
+        elif not self._by_stage:
             self.say(f"{self._counts()}  {title}: {seconds:.1f} s")
+        elif all(other != kind for other, _ in self._left.values()):
+            self.say(f"{self._counts()}  {kind}: done")
+        elif time.monotonic() - self._said >= _LOG_SECONDS:
+            self.say(f"{self._counts()}  {kind}")
 
     def dropped(self, key: str) -> None:
         """A run that will not be done."""
@@ -82,14 +101,14 @@ class Progress:
         self._total += key not in self._left
         self._left[key] = kind, guess
 
-    def _counts(self) -> str:
+    def _counts(self, spent: float = 0.0) -> str:
         elapsed = clock(time.monotonic() - self._started)
         width = len(str(self._total))
-        return f"[{self._done:{width}}/{self._total}] {elapsed} elapsed, {clock(self.seconds_left())} left"
+        return f"[{self._done:{width}}/{self._total}] {elapsed} elapsed, {clock(self.seconds_left() - spent)} left"
 
     def _clear(self) -> None:
         if self._terminal:
-            self._stream.write("\r\x1b[K")
+            self._stream.write("\r\x1b[J")
 
     def close(self) -> None:
         self._clear()

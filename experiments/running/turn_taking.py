@@ -6,6 +6,7 @@ clock and writes its usual record. The runner's side is runner/process/turns.hpp
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
@@ -19,6 +20,8 @@ from prl.memory import available_bytes
 _MEMORY_SHARE = 1 / 3
 # A run that has finished its rounds may write its record even if the time limit has passed.
 _ENDING_SECONDS = 10.0
+# A line of `--progress plain` (runner/cli/progress.cpp).
+_PROGRESS = re.compile(r"^round \S+ +(\d+) steps +\d+ steps/s(.*?) +\S+ left$", re.MULTILINE)
 
 
 @dataclass(eq=False)
@@ -32,6 +35,21 @@ class Launch:
     started_alone: bool = True
     failure: str = ""
     program: WarmProgram = field(default_factory=WarmProgram)
+    printed: str = ""  # its standard error up to its last turn
+
+    @property
+    def seconds(self) -> float:
+        return sum(seconds for _, seconds in self.program.spans)
+
+    def status(self) -> str:
+        """Its seconds so far, and the steps and the return that it last reported."""
+        text = f"{self.seconds:6.1f} s"
+        if self.failure:
+            return f"{text}  failed"
+        if reports := _PROGRESS.findall(self.printed):
+            steps, latest_return = reports[-1]
+            text += f"  {int(steps):9,} steps{latest_return}"
+        return text
 
 
 @contextmanager
@@ -103,7 +121,9 @@ class TurnTaking:
         launch.turns += 1
         launch.program.give("continue")
         with _noting_failure(launch):
-            if launch.program.await_answer(launch.allowed_seconds(), self._tick) == "paused":
+            answer = launch.program.await_answer(launch.allowed_seconds(), self._tick)
+            launch.printed = launch.program.errors()
+            if answer == "paused":
                 return True
         return None
 

@@ -3,7 +3,12 @@
 from __future__ import annotations
 
 import io
+import json
 
+import pytest
+from program import PRL
+
+from experiments import reproduce
 from experiments.running.progress import Progress, clock
 
 
@@ -30,3 +35,54 @@ def test_runs_that_have_not_begun_follow_the_pace_of_most_others() -> None:
     for kind, seconds in {"a": 15.0, "b": 15.0, "c": 90.0}.items():
         progress.finished(kind, kind, seconds)
     assert progress.seconds_left() == 15.0
+
+
+def test_a_log_by_stages_has_a_line_for_each_stage_and_each_failure():
+    said = io.StringIO()
+    runs = {f"{stage}{number}": (stage, 1.0) for number in range(9) for stage in ("speed", "curves")}
+    progress = Progress(runs, said, by_stage=True)
+    for run in runs:
+        progress.finished(run, run, 1.0, note="no core" if run == "speed3" else "")
+    failure, first, second = said.getvalue().splitlines()
+    assert "no core" in failure and "speed" in first and "curves" in second
+
+
+class Terminal(io.StringIO):
+    def isatty(self):
+        return True
+
+
+def test_rows_never_outgrow_the_terminal_since_they_could_not_be_erased(monkeypatch):
+    monkeypatch.setenv("COLUMNS", "20")
+    monkeypatch.setenv("LINES", "4")
+    screen = Terminal()
+    Progress({}, screen).running(["title"], ["x" * 50] * 9)
+    drawn = screen.getvalue()
+    assert drawn.count("\n") == drawn.count("\x1b[A") == 3 and drawn.count("x") == 3 * 19
+
+
+STUDY = """
+[groups.pole]
+shows = ["stopwatch"]
+target_return = 500
+replicates = 1
+turn_rounds = 2
+options = { env = "CartPole-v1", envs = 4, steps-per-round = 64, rounds = 6, evaluate-every = 1, seed = 7 }
+cells = { serial = {}, threads = { collect = "threads", workers = 2 } }
+"""
+
+
+def test_whole_trainings_show_each_modes_seconds_and_return_while_they_run(tmp_path, monkeypatch):
+    shown = []
+    monkeypatch.setattr(Progress, "running", lambda _self, _titles, rows, _spent: shown.append(rows))
+    (tmp_path / "timed.toml").write_text(STUDY)
+    words = [f"--study={tmp_path}/timed.toml", f"--output={tmp_path}/out", f"--prl={PRL}"]
+    assert not reproduce.execute(reproduce.load_task(reproduce.parse_arguments(words)))
+    # A run's last round is always reported, and the first run to finish is shown while the other takes its turn.
+    rows = [row.split() for row in shown[-1] if "384 steps" in row]
+    assert len(shown[-1]) == 2 and rows
+    for mode, seconds, *_, latest_return in rows:
+        (path,) = tmp_path.glob(f"out/records/timed.pole-{mode}.*")
+        record = json.loads(path.read_text())
+        assert float(latest_return) == pytest.approx(record["curve"][-1]["evaluation_return"], abs=0.06)
+        assert float(seconds) <= sum(span for _, span in record["turns"]["spans"]) + 0.05

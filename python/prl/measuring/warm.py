@@ -106,6 +106,11 @@ class WarmProgram(ExitStack):
         self._idle = True
         return json.loads(line)
 
+    def errors(self) -> str:
+        """Its standard error so far. Read it only between turns, since the program shares the file's position."""
+        assert self._child
+        return self._child.errors()
+
     def await_end(self, seconds: float, tick: Callable[[], None]) -> None:
         """Waits for a program that ends with its last job. Raises BenchmarkError if it fails."""
         assert self._child
