@@ -36,16 +36,16 @@ from plots.pages.headline import answered_tables
 from plots.pages.machines import write_comparison
 from plots.pages.not_run import without_empty_rows
 from plots.pages.overview import FINDINGS_TITLE, TITLE, claim_tables, findings_page, overview_blocks, stored_study_blocks
-from plots.pages.run import run_page
-from plots.pages.screen import answers_text, screen_text
+from plots.pages.run import failed_check_blocks, run_page
+from plots.pages.screen import QUICK_WIDTH, answers_text, screen_text
 from plots.pages.stale import stale_blocks, stale_text
-from plots.pages.stopwatch import with_stopwatch_link
+from plots.pages.stopwatch import timed_trainings, with_stopwatch_link
 from plots.pages.study import StudyPage, build_page, commands_table
 from plots.pages.unequal_cores import unequal_cores_note
 from plots.render.blocks import Block, Figure, FilesOnly, Paragraph, Table
 from plots.render.data import table_csv
 from plots.figures.drawing import figure_options
-from plots.render.files import Files, figure_and_table_files, page_files, write_files
+from plots.render.files import Files, figure_and_table_files, footnoted_page_files, page_files, write_files
 from plots.render.formats import NOTHING
 from plots.render.terminal import WIDTH, blocks_for_terminal, render_table
 from plots.render.text import literal, plain
@@ -110,11 +110,11 @@ def _study_files(material: Material, pages: dict[str, StudyPage], latex: bool) -
     return files
 
 
-def _printed(material: Material, texts: list[str], output: Path, pages: list[str]) -> str:
+def _printed(material: Material, texts: list[str], output: Path, pages: list[str], width: int = WIDTH) -> str:
     lines = (f"report: {output}/{page}.html, {output}/{page}.md" for page in pages)
-    paths = "\n".join(textwrap.fill(line, WIDTH, break_long_words=False, break_on_hyphens=False) for line in lines)
+    paths = "\n".join(textwrap.fill(line, width, break_long_words=False, break_on_hyphens=False) for line in lines)
     notes = [unequal_cores_note(material.records), void_timings(material.records.plan["machine"])]
-    wrapped = [textwrap.fill(note, WIDTH) for note in notes]
+    wrapped = [textwrap.fill(note, width) for note in notes]
     return "\n\n".join(filter(None, [*texts, *wrapped, paths]))
 
 
@@ -199,8 +199,14 @@ def _write_quick(folder: Path, output: Path, latex: bool) -> str:
     material = quick.quick_material(folder)
     check = check_digests(folder)
     results = quick.results_of(material)
-    page = with_stopwatch_link(results.page(Paragraph(f"**{quick.outcome(check)}**")), output)
-    write_files(output, _files(material, "report", quick.TITLE, page + quick.closing_blocks(material, check), latex))
+    # The tables of both pages were released as files of the first.
+    exported = [*results.page(), *failed_check_blocks(material.estimates)]
+    files = figure_and_table_files("report", exported, latex, void_timings(material.records.plan["machine"]))
+    first, second = quick.two_pages(material, results, check)
+    for page, title, blocks in (("report", quick.TITLE, first), ("grid", quick.SECOND_TITLE, second)):
+        shown = with_stopwatch_link((block for block in blocks if not isinstance(block, FilesOnly)), output)
+        files |= footnoted_page_files(page, title, _with_warning(material, shown))
+    write_files(output, files)
     write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
     sentences = [mismatch.sentence for mismatch in check.first_mismatches[:_PRINTED_MISMATCHES]]
     if others := check.first_mismatches[_PRINTED_MISMATCHES:]:
@@ -208,9 +214,15 @@ def _write_quick(folder: Path, output: Path, latex: bool) -> str:
     sentences += check.remarks
     if unavailable := len(quick.rows_left_out(material.records).keys() & material.records.plan["unavailable"].keys()):
         sentences.append(f"Not checked: {unavailable} of the rows, which are left out for the reasons above.")
-    remarks = [textwrap.fill(plain(literal(text)), WIDTH) for text in sentences]
-    closing = _printed(material, [blocks_for_terminal(results.warnings), "\n".join(remarks)], output, ["report"])
-    return screen_text(material, [f"{closing}\n{quick.outcome(check)}"], opening=results.busy_machine)
+    remarks = [*results.warnings, *(Paragraph(literal(text)) for text in sentences)]
+    if timed_trainings(material.records):
+        # However many remarks there are, the answer stays on the screen.
+        opening = [*remarks, *results.busy_machine]
+        closing = _printed(material, [], output, ["report"], QUICK_WIDTH)
+    else:
+        opening = results.busy_machine
+        closing = _printed(material, [blocks_for_terminal(remarks)], output, ["report"])
+    return screen_text(material, [f"{closing}\n{quick.outcome(check)}"], opening)
 
 
 def write_report(
@@ -227,7 +239,7 @@ def write_report(
     plan = plan_in(records)
     if is_quick(plan):
         if only:
-            raise ValueError("a run of the quick profile has one page for all its studies: omit --only")
+            raise ValueError("a run of the quick profile has one report for all its studies: omit --only")
         with unpacked(records_in(records)) as folder:
             return _write_quick(folder, output, latex)
     known = study_names(plan)

@@ -114,6 +114,7 @@ jobs:
           path: |
             results/quick/packed.tar.xz
             results/quick/report.html
+            results/quick/grid.html
           if-no-files-found: ignore
 
   # On a machine of its own, so that it neither waits for the tests nor inherits what they leave running.

@@ -11,13 +11,13 @@ from plots.figures.canvas import open_canvas
 from plots.figures.drawing import GREY, mode_colour
 from plots.pages import manual, quick
 from plots.pages.outline import findings
+from plots.pages.screen import headline_text
 from plots.pages.standard.groups import Group, groups_of
 from plots.pages.standard.stopwatch import draw_median_return, use_logarithmic_seconds
-from plots.pages.stopwatch import screen_blocks, timed_trainings
+from plots.pages.stopwatch import timed_trainings
 from plots.records import load_records
 from plots.records.archive import unpacked
 from plots.render.blocks import Figure, Table
-from plots.render.terminal import blocks_for_terminal
 from plots.verdicts.material import Material, gather
 
 _KNOWN_LIBRARIES = ("Stable-Baselines3", "CleanRL")
@@ -32,14 +32,12 @@ _SEED_ROWS = ("serial", "all-reduce", "pipelined", "asynchronous", "Stable-Basel
 
 
 def quick_output(packed_run: Path) -> str:
-    """The answer, the headline's table and the last line, as that quick run printed them. Raises ValueError."""
+    """The headline and the last line, as that quick run printed them. Raises ValueError."""
     with unpacked(packed_run) as folder:
         trainings = timed_trainings(load_records(folder))
         if not trainings:
             raise ValueError(f"{packed_run} has no runs of the headline: store a new run of the quick profile")
-        answer, table, _ = screen_blocks(trainings[:1])
-        opening = blocks_for_terminal([answer, table])
-        return f"{opening}\n...\n{quick.outcome(check_digests(folder))}"
+        return f"{headline_text(trainings[0])}\n...\n{quick.outcome(check_digests(folder))}"
 
 
 def seeds_figure(run: Material) -> Figure:

@@ -41,6 +41,15 @@ def _cell(speedup: Measured | None, has_intervals: bool) -> str:
     return hundredths_with_interval(speedup) if has_intervals else f"{speedup.value:.2f}"
 
 
+def _highest(grid: Grid, task: str) -> str:
+    """The mode with the task's highest speedup, or '' if none is faster than the serial run."""
+    values = {"": 1.0}
+    for mode, by_task in grid.speedups.items():
+        if task in by_task and not by_task[task].faults:
+            values[mode] = by_task[task].value
+    return max(values, key=values.__getitem__)
+
+
 def _table(grid: Grid, records: RecordSet, has_intervals: bool) -> Table:
     serial_speeds = {task: _mean_speed(records, serial.subject) for task, serial in grid.serial_speeds.items()}
     rows = [Row(("serial", *(f"{whole(speed)} steps/s" for speed in serial_speeds.values())))]
@@ -50,11 +59,16 @@ def _table(grid: Grid, records: RecordSet, has_intervals: bool) -> Table:
     for mode in grid.modes:
         by_task = grid.speedups.get(mode, {})
         cells = [_cell(by_task.get(task), has_intervals) if by_task else NOT_RUN for task in serial_speeds]
+        for column, task in enumerate(serial_speeds):
+            if has_intervals and mode == _highest(grid, task):
+                cells[column] = "**{}**{}{}".format(*cells[column].partition(" "))
         rows.append(Row((_label(grid, mode), *cells), measured=bool(by_task)))
         for task, speedup in by_task.items():
             if not speedup.faults:
                 data.append({"task": task, "mode": mode, "steps_per_second": _mean_speed(records, speedup.subject)})
     title = f"Speedup of {grid.workers} workers over the serial run's steps/s, without start-up or evaluations"
+    if has_intervals:
+        title += ". Each task's highest is bold, even where intervals overlap"
     table = figures_table("steps_per_second", title, ("mode", *map(literal, serial_speeds)), rows)
     return replace(table, with_intervals=table.numeric, data=data_table(data))
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from experiments.planning.quick import is_quick
+from experiments.planning.quick import STOPWATCH_STUDY, is_quick
 from experiments.running.digest_check import check_digests
 from experiments.running.freshness import write_json
 from plots.estimates.estimates import FinalRecords
@@ -16,6 +16,7 @@ from plots.estimates.export import estimates_document
 from plots.pages.chosen import chosen_studies, page_for_terminal, study_names
 from plots.pages.grid import grid_caveats, grid_of, grid_table, grids_figure, unlike_rounds
 from plots.pages.machine_curves import Machine, Workload, folder_names, workloads_of
+from plots.pages.machine_ranking import headline_of, ranking_table
 from plots.pages.machines_figure import machines_figure
 from plots.pages.stale import stale_text
 from plots.pages.standard.curves import scaling_curves
@@ -27,7 +28,7 @@ from plots.records import RecordSet, load_records
 from plots.records.archive import records_in, unpacked
 from plots.records.lazy_record import read_lazily
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
-from plots.render.files import figure_and_table_files, page_files, write_files
+from plots.render.files import figure_and_table_files, footnoted_page_files, write_files
 from plots.render.formats import NOTHING, percent, whole, with_interval
 from plots.render.text import literal, plain
 from prl.records import void_timings
@@ -112,7 +113,16 @@ def _grid_blocks(machines: Sequence[Machine]) -> list[Block]:
     return blocks
 
 
-def _page(machines: Sequence[Machine], workloads: Sequence[Workload]) -> list[Block]:
+def _headline_blocks(machines: Sequence[Machine]) -> list[Block]:
+    headlines = {machine.name: group for machine in machines if (group := headline_of(machine.records))}
+    if not headlines:
+        return []
+    lacking = [literal(machine.name) for machine in machines if machine.name not in headlines]
+    notes = [Paragraph(f"{name} did not time the whole training of the first table.") for name in lacking]
+    return [*notes, ranking_table(headlines.items())]
+
+
+def _page(machines: Sequence[Machine], workloads: Sequence[Workload], headline: list[Block]) -> list[Block]:
     shared = [workload for workload in workloads if len(workload.machine_names) > 1]
     unmatched = []
     for machine in machines:
@@ -121,16 +131,19 @@ def _page(machines: Sequence[Machine], workloads: Sequence[Workload]) -> list[Bl
             unmatched.append(f"Only {machine.name} timed {names}, so those runs are not compared.")
         elif not any(machine.name in workload.machine_names for workload in shared):
             unmatched.append(f"{machine.name} has no scaling curve to compare.")
+    opening: list[Block] = [Heading(1, _TITLE), *map(Paragraph, _warnings(machines, workloads))]
     if not shared:
+        if any(isinstance(block, Table) and len(block.rows) > 1 for block in headline):
+            return [*opening, *headline, _machines_table(machines)]
         reason = "no two folders timed the same group of a study with the same algorithm and environment."
         raise ValueError(" ".join([reason, *unmatched]))
-    opening: list[Block] = [Heading(1, _TITLE), *map(Paragraph, _warnings(machines, workloads))]
     if grids := _grid_blocks(machines):
         opening += unlike_rounds([machine.records for machine in machines])
-        return [*opening, _machines_table(machines), *grids]
+        return [*opening, *headline, _machines_table(machines), *grids]
     return [
         *opening,
         *map(Paragraph, map(literal, unmatched)),
+        *headline,
         _machines_table(machines),
         machines_figure(shared),
         *map(_speedup_table, shared),
@@ -154,12 +167,15 @@ def write_comparison(folders: Sequence[Path], output: Path, only: Sequence[str],
             if is_quick(machines[-1].records.plan) and not (check := check_digests(files)).passed:
                 failures.append(Paragraph(f"**{literal(name)}: {check.verdict}**"))
         known = [name for machine in machines for name in study_names(machine.records.plan)]
-        workloads = workloads_of(machines, chosen_studies(only, known))
-        blocks = _page(machines, workloads)
+        studies = chosen_studies(only, known)
+        workloads = workloads_of(machines, studies)
+        headline = _headline_blocks(machines) if not studies or STOPWATCH_STUDY in studies else []
+        blocks = _page(machines, workloads, headline)
         blocks[1:1] = failures
         documents = {machine.name: _estimates(machine.records) for machine in machines}
     warning = " ".join(_warnings(machines, workloads))
-    write_files(output, page_files(_PAGE, _TITLE, blocks) | figure_and_table_files(_PAGE, blocks, latex, warning))
+    pages = footnoted_page_files(_PAGE, _TITLE, blocks)
+    write_files(output, pages | figure_and_table_files(_PAGE, blocks, latex, warning))
     # The output may be a result folder, which has an estimates.json of its own.
     for name, document in documents.items():
         (output / f"{_PAGE}/{name}").mkdir(parents=True, exist_ok=True)

@@ -1,4 +1,4 @@
-"""The quick profile's page: a whole training, the PPO document's tables, speedups by mode, and the digest check."""
+"""The quick profile's two pages. The first has the headline and the PPO document's tables, and the second the grid."""
 
 from __future__ import annotations
 
@@ -21,22 +21,25 @@ from plots.pages.grid_amdahl import amdahl_limits, amdahl_table
 from plots.pages.grid_answer import NO_GRID, answer_blocks, grid_appendix
 from plots.pages.grid_losses import grid_loss_blocks
 from plots.pages.headline import answered_tables_of, speedups_first
+from plots.pages.machine_ranking import THIS_RUN, headline_of, ranking_table, stored_headlines
 from plots.pages.not_run import without_empty_rows
 from plots.pages.run import failed_check_blocks, failure_blocks
 from plots.pages.scaling_curve import curve_answer, curve_blocks
-from plots.pages.settings import machine_blocks
+from plots.pages.settings import cores_and_cpu, machine_blocks
 from plots.pages.stale import stale_text
 from plots.pages.standard.groups import load_warning
 from plots.records import RecordSet, load_records
-from plots.render.blocks import Block, Bullets, Details, Heading, Listing, Paragraph, Row, Table, all_blocks
+from plots.render.blocks import Block, Bullets, Details, FilesOnly, Heading, Listing, Paragraph, Row, Table, all_blocks
 from plots.render.formats import milliseconds
-from plots.render.text import literal
+from plots.render.text import Link, literal
 from plots.studies import own_function
 from plots.verdicts.material import Material
 from prl.modes import with_usual_spelling
 
 TITLE = "Parallel reinforcement learning: the quick profile"
+SECOND_TITLE = "The quick profile: more modes, tasks and tables"
 REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "intel-xeon-avx-512-2-cores.tar.xz"
+_STORED_STOPWATCH = REFERENCE.parents[1] / "reference" / STOPWATCH_STUDY
 _STUDIES = (TABLES_STUDY, GRID_STUDY, STOPWATCH_STUDY)
 _PARTS = {
     "wait": "the PPO document's timings",
@@ -45,7 +48,11 @@ _PARTS = {
 }
 _METHOD = (
     "Each row was timed in turns with the serial run. Square brackets hold 95 % intervals, unless they are marked as "
-    "less certain for lack of timings. The manual's page `docs/reproducing.md` explains the method."
+    "less certain for lack of timings. The manual's page `docs/measuring.md` explains the method."
+)
+_OTHER_SETTINGS = Paragraph(
+    "These runs have other presets and sizes than the whole training, and time only their first rounds. Their "
+    "speedups and limits therefore differ from that training's, even on the same task."
 )
 _GRID = (
     "Threads, processes and MPI divide only the collection, and with all-reduce also the learning. Pipelined and "
@@ -87,11 +94,6 @@ def quick_material(folder: Path) -> Material:
     studies = tuple(map(study_named, _STUDIES))
     experiments = {name: experiment for study in studies for name, experiment in study.by_id.items()}
     return _QuickMaterial(final, load_documents(), experiments, [], studies, _STUDIES)
-
-
-def _machine(records: RecordSet) -> str:
-    cores = "1 core" if records.usable_cores == 1 else f"{records.usable_cores} cores"
-    return literal(f"{cores} of {records.plan['machine']['cpu']}")
 
 
 def rows_left_out(records: RecordSet) -> dict[str, str]:
@@ -141,13 +143,13 @@ def _grid_blocks(records: RecordSet, reference: RecordSet | None) -> list[Block]
     grids = {"this run": grid, "the reference machine": theirs} if theirs else {"this run": grid}
     blocks: list[Block] = [Heading(2, "The speedups and their intervals"), grids_figure("grid", grids)]
     blocks += [Paragraph(_GRID), *controls_table(grid, records), *grid_caveats(grid, records)]
-    tables = [grid_table(grid, "grid", title, with_serial=False), amdahl_table(grid, records)]
+    tables = [grid_table(grid, "grid", title, with_serial=False)]
     if reference and theirs:
-        title = f"The reference for comparison: {theirs.workers} workers on {_machine(reference)}"
+        title = f"The reference for comparison: {theirs.workers} workers on {cores_and_cpu(reference)}"
         tables.append(_figures_only(grid_table(theirs, "reference_grid", title)))
         blocks += unlike_rounds([records, reference])
-    blocks.append(Details("The speedups as tables", tuple(tables)))
-    return [*blocks, *grid_loss_blocks(grid, records), *grid_appendix(grid, records)]
+    blocks += [Details("The limits by Amdahl's law", (amdahl_table(grid, records),)), FilesOnly("", tuple(tables))]
+    return [*grid_loss_blocks(grid, records), *blocks, *grid_appendix(grid, records)]
 
 
 def _beside(table: Table, reference: Table, heading: str) -> Table:
@@ -200,7 +202,7 @@ def _ppo_blocks(material: Material, reference: Material | None) -> list[Block]:
     if any(answered.regime == "busy" for answered in ours.values()):
         text += " Where a title says CPU-bound, this run's steps compute for that time instead, on a core each."
     if reference:
-        text += f" The columns marked 'reference' are prl's stored results from {_machine(reference.records)}."
+        text += f" The columns marked 'reference' are prl's stored results from {cores_and_cpu(reference.records)}."
     return [Heading(2, "The PPO document's tables"), Paragraph(text), *tables]
 
 
@@ -220,19 +222,44 @@ def outcome(check: DigestCheck) -> str:
     return f"Passed: {check.verdict}" if check.passed else check.verdict
 
 
+def _is_control(estimate: Measured) -> bool:
+    return estimate.subject.endswith("-control")
+
+
+def _timing_notes(material: Material) -> list[Block]:
+    """Doubts about timings, which never fail a run."""
+    failed = [estimate for estimate in material.estimates if estimate.faults]
+    notes: list[Block] = []
+    if controls := [row.value for row in failed if _is_control(row) and row.comparison == f"{GRID_STUDY}.speedup"]:
+        notes.append(Paragraph(f"The timings were noisy: a serial run beat itself by a factor of {max(controls):.2f}."))
+    if not all(map(_is_control, failed)):
+        notes.append(Paragraph(Link("Some timings are doubtful, and the second page lists them.", "grid")))
+    return notes
+
+
+def _machines_blocks(records: RecordSet) -> list[Block]:
+    ours = headline_of(records)
+    if ours is None:
+        return []
+    stored = stored_headlines([*sorted(REFERENCE.parent.glob("*.tar.xz")), _STORED_STOPWATCH], ours)
+    return [Heading(2, "Other machines"), ranking_table([(THIS_RUN, ours), *stored])]
+
+
 @dataclass(frozen=True)
 class _Results:
-    """The page's results, in the parts that the terminal treats differently."""
+    """The results, in the parts that the pages and the terminal treat differently."""
 
     busy_machine: list[Block]
     warnings: list[Block]
     answer: list[Block]
     evidence: list[Block]
     ppo_tables: list[Block]
+    machines: list[Block]
 
     def page(self, *verdict: Block) -> list[Block]:
+        """All results as one page, whose tables name the CSV files."""
         opening = [Heading(1, TITLE), *verdict, *self.busy_machine, *self.warnings]
-        return [*opening, *self.answer, *self.ppo_tables, *self.evidence]
+        return [*opening, *self.answer, *self.ppo_tables, *self.machines, *self.evidence]
 
 
 def results_of(material: Material) -> _Results:
@@ -248,20 +275,19 @@ def results_of(material: Material) -> _Results:
     except RecordError:
         reference = None
         warnings.append(f"The reference's timings are left out, because `{REFERENCE.name}` is missing or damaged.")
-    evidence = [
-        Heading(2, "Method"),
-        Paragraph(f"These runs were made on {_machine(records)}. {_METHOD}"),
-        *curve_blocks(records),
-        *_grid_blocks(records, reference.records if reference else None),
-    ]
-    opening, *tables = answer_blocks(records) or [NO_GRID]
-    answer = [opening, *curve_answer(records), *tables]
+    evidence = _grid_blocks(records, reference.records if reference else None)
+    answer = answer_blocks(records) or [NO_GRID]
+    curve = curve_blocks(records)
+    curve[1:1] = curve_answer(records)
     if trainings := stopwatch.timed_trainings(records):
-        evidence = [*stopwatch.after_headline([opening, *tables]), *evidence]
-        answer = [*stopwatch.page_blocks(trainings), *curve_answer(records), stopwatch.method_block(trainings)]
-    answer += stopwatch.large_network_blocks(records)
+        evidence = [*stopwatch.after_headline([_OTHER_SETTINGS, *answer]), *evidence]
+        answer = [*stopwatch.page_blocks(trainings), stopwatch.method_block(trainings)]
+        if curve:
+            curve.append(_OTHER_SETTINGS)
+    answer += [*stopwatch.large_network_blocks(records), *curve]
     warning_blocks = [*_left_out(records), *map(Paragraph, warnings)]
-    return _Results(busy_machine, warning_blocks, answer, evidence, _ppo_blocks(material, reference))
+    ppo_tables = _ppo_blocks(material, reference)
+    return _Results(busy_machine, warning_blocks, answer, evidence, ppo_tables, _machines_blocks(records))
 
 
 def result_blocks(material: Material) -> list[Block]:
@@ -274,4 +300,25 @@ def closing_blocks(material: Material, check: DigestCheck) -> list[Block]:
     libraries = {name: version for name, version in plan["build"].get("libraries", {}).items() if version}
     records = replace(material.records, plan=plan | {"build": plan["build"] | {"libraries": libraries}})
     machine = Details("Machine and versions", tuple(machine_blocks(records)))
-    return [*_check_blocks(check), *failure_blocks(records), *failed_check_blocks(material.estimates), machine]
+    return [*_check_blocks(check), *failure_blocks(records), *_timing_notes(material), machine]
+
+
+def two_pages(material: Material, results: _Results, check: DigestCheck) -> tuple[list[Block], list[Block]]:
+    """The first page keeps at most six tables. It shows scaling only as figures, and missing rows as a list."""
+    opening = Paragraph(f"These runs were made on {cores_and_cpu(material.records)}. **{outcome(check)}**")
+    first: list[Block] = []
+    scaling: list[Block] = []
+    for block in replace(results, evidence=[]).page(opening):
+        if isinstance(block, Table) and block.id.startswith("scaling"):
+            scaling.append(block)
+        elif isinstance(block, Table) and block.id == "left_out":
+            first.append(Bullets(tuple("Left out ({}): {}".format(*row.cells) for row in block.rows)))
+        else:
+            first.append(block)
+    first += [Heading(2, "More results"), Paragraph(Link(SECOND_TITLE, "grid")), Paragraph(_METHOD)]
+    second = [Heading(1, SECOND_TITLE), Paragraph(Link("Back to the first page", "report")), *results.busy_machine]
+    second += results.evidence
+    if scaling:
+        second += [Heading(2, "Scaling, as tables"), *scaling]
+    second += failed_check_blocks(estimate for estimate in material.estimates if not _is_control(estimate))
+    return [*first, *closing_blocks(material, check)], second

@@ -7,11 +7,11 @@ from itertools import cycle
 from experiments.planning.quick import CURVE_GROUP, GRID_STUDY, is_in_curve
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
-from plots.figures.canvas import open_canvas
+from plots.figures.canvas import PHONE_INCHES, open_canvas
 from plots.figures.drawing import BLACK, mode_colour
 from plots.pages.grid import with_curve_csv_labels
 from plots.records import RecordSet
-from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table
+from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table, figures_table
 from plots.render.formats import NOTHING, with_interval
 from plots.render.text import literal
 from prl.measuring.estimates import FEWEST
@@ -86,7 +86,7 @@ def curve_answer(records: RecordSet) -> list[Paragraph]:
 
 
 def _figure(curves: dict[str, _Curve], counts: list[int], title: str) -> Figure:
-    with open_canvas("scaling-curve", (6.5, 4.6)) as canvas:
+    with open_canvas("scaling-curve", (PHONE_INCHES, 4.6)) as canvas:
         (axes,) = canvas.panels
         axes.plot([1, *counts], [1, *counts], ":", color=BLACK, label="ideal")
         for (label, curve), marker in zip(curves.items(), cycle("os^D"), strict=False):
@@ -110,6 +110,22 @@ def _cell(speedup: Measured | None) -> str:
     if speedup is None:
         return NOTHING
     return f"{with_interval(speedup)} (oversubscribed)" if speedup.oversubscribed else with_interval(speedup)
+
+
+def _short_cell(speedup: Measured | None) -> str:
+    return f"{speedup.value:.2f}" if speedup and not (speedup.faults or speedup.oversubscribed) else NOTHING
+
+
+def curve_screen_blocks(records: RecordSet) -> list[Block]:
+    """The curve for a terminal, which has no room for its intervals."""
+    curves = _curves(records)
+    if not curves:
+        return []
+    rows = []
+    for count in sorted({count for curve in curves.values() for count in curve}):
+        rows.append(Row((str(count), *(_short_cell(curve.get(count)) for curve in curves.values()))))
+    title = f"Scaling: speedup of {literal(_problem(records))}"
+    return [figures_table("scaling_curve", title, ("workers", *curves), rows, texts=0), *curve_answer(records)]
 
 
 def curve_blocks(records: RecordSet) -> list[Block]:

@@ -63,3 +63,8 @@ def profile_text(records: RecordSet) -> str:
         f"rounds of {profile['timing_steps_per_round']} steps at native cost and "
         f"{profile['cost_steps_per_round']} with a step cost."
     ) + (f" Short rounds have {profile['short_cost_steps']} steps." if profile.get("short_cost_steps") else "")
+
+
+def cores_and_cpu(records: RecordSet) -> str:
+    cores = "1 core" if records.usable_cores == 1 else f"{records.usable_cores} cores"
+    return literal(f"{cores} of {records.plan['machine']['cpu']}")

@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable
+from dataclasses import replace
 from pathlib import Path
 
 from experiments.planning.quick import GRID_STUDY, HEADLINE_GROUP, STOPWATCH_STUDY
 from plots.estimates.declared import built_in_table
 from plots.pages.not_run import without_empty_rows
+from plots.pages.phase_bars import phases_figure
 from plots.pages.standard import whole_runs
 from plots.pages.standard.groups import Group, groups_of
 from plots.pages.standard.stopwatch import returns_figure
 from plots.records import RecordSet
-from plots.render.blocks import Answer, Block, Details, Heading, MethodNotes, Paragraph
+from plots.render.blocks import Answer, Block, Details, FilesOnly, Heading, MethodNotes, Paragraph
 from plots.render.text import Link, literal
 from plots.tables.declared import filled_table
 
@@ -62,11 +64,21 @@ def _answer(group: Group) -> str:
 
 
 def page_blocks(groups: list[Group]) -> list[Block]:
-    """Each training's answer, the return over seconds, and the first training's table with its command."""
+    """Each training's answer, and the first training's bars and table with its command."""
     if not groups:
         return []
-    answer = Answer(tuple(map(_answer, groups)))
-    return [answer, returns_figure(groups), whole_runs.table(groups[0]), whole_runs.command(groups[0])]
+    first, *others = groups
+    answer = " ".join([_answer(first), *whole_runs.fastest_sentences(first)])
+    table = whole_runs.table(first)
+    winner = [cell.name for cell in whole_runs.ranked_rows(first)[:1]]
+    rows = tuple(replace(row, strong=cell.name in winner) for cell, row in zip(first.cells, table.rows, strict=True))
+    return [
+        Answer((answer, *map(_answer, others))),
+        phases_figure(first),
+        replace(table, rows=rows),
+        whole_runs.command(first),
+        FilesOnly("", (returns_figure(groups),)),
+    ]
 
 
 def method_block(groups: list[Group]) -> Block:

@@ -9,8 +9,9 @@ from pathlib import Path
 
 from experiments.running.freshness import write_whole
 from plots.figures.drawing import SvgWithPdf
-from plots.render.blocks import Block, Figure, Table, all_blocks
+from plots.render.blocks import Block, Figure, Paragraph, Table, all_blocks
 from plots.render.data import table_csv
+from plots.render.footnote import ROUGH_NOTE, with_rough_marks
 from plots.render.html import render_html
 from plots.render.latex import render_latex
 from plots.render.markdown import FIGURE_FOLDER, render_markdown
@@ -21,6 +22,14 @@ Files = dict[str, str | bytes]
 def page_files(page: str, title: str, blocks: list[Block]) -> Files:
     root = "../" * page.count("/")
     return {f"{page}.md": render_markdown(blocks, root), f"{page}.html": render_html(title, blocks, root)}
+
+
+def footnoted_page_files(page: str, title: str, blocks: list[Block]) -> Files:
+    """The files of a page on which most intervals are rough, so that one footnote says it for all."""
+    text = render_markdown(blocks)
+    if with_rough_marks(text) != text:
+        blocks = [*blocks, Paragraph(ROUGH_NOTE)]
+    return {name: with_rough_marks(str(content)) for name, content in page_files(page, title, blocks).items()}
 
 
 def figure_and_table_files(page: str, blocks: list[Block], latex: bool, warning: str = "") -> Files:

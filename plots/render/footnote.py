@@ -10,6 +10,13 @@ from plots.verdicts import Verdict
 
 _LEVEL = re.compile(r"(?P<end>\](?: %)?) \((?P<level>[\d.]+ %)\)")
 _MARK = "\N{SECTION SIGN}"
+_ROUGH = re.compile(r"(\](?: %)?) \(rough\)")
+ROUGH_NOTE = "† This interval is rough, since it rests on few independent runs."
+
+
+def with_rough_marks(text: str) -> str:
+    """The text with the mark of ROUGH_NOTE in place of each '(rough)'."""
+    return _ROUGH.sub(r"\1†", text)
 
 
 def with_footnote(table: Table) -> tuple[Table, str]:

@@ -108,6 +108,7 @@ def _data_cell(cell: str | Verdict, numeric: bool) -> str:
     words = isinstance(cell, str) and len(cell) > _LONGEST_NUMBER
     # A narrow cell may wrap before an interval, but not inside it.
     content = re.sub(r"\[[^\]<]*\]", lambda bounds: bounds[0].replace(" ", "\N{NO-BREAK SPACE}"), _cell(cell))
+    content = re.sub(r"\[[^\]<]*\][^<]*", r'<span class="reason">\g<0></span>', content)
     return f'<td class="number{" text" if words else ""}">{content}</td>'
 
 

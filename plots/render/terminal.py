@@ -1,4 +1,4 @@
-"""Tables for a terminal: aligned, no wider than 100 columns."""
+"""Tables for a terminal: aligned, by default no wider than 100 columns."""
 
 from __future__ import annotations
 
@@ -26,10 +26,10 @@ def _line_width(widths: list[int]) -> int:
     return sum(widths) + len(GAP) * (len(widths) - 1)
 
 
-def _fit(widths: list[int], textual: list[int], narrowest: int = _NARROWEST) -> list[int]:
+def _fit(widths: list[int], textual: list[int], width: int, narrowest: int = _NARROWEST) -> list[int]:
     """Narrows the widest textual columns until a line fits, or until none is wider than `narrowest`."""
     widths = list(widths)
-    while _line_width(widths) > WIDTH:
+    while _line_width(widths) > width:
         widest = max(textual, key=lambda column: widths[column])
         if widths[widest] <= narrowest:
             break
@@ -65,7 +65,7 @@ def _halves(table: Table) -> tuple[Table, Table]:
     return table.with_columns(range(middle)), replace(rest, title="")
 
 
-def render_table(table: Table) -> str:
+def render_table(table: Table, width: int = WIDTH) -> str:
     table, footnote = with_footnote(table)
     rows = [[_plain(cell) for cell in row.cells] for row in table.rows]
     header = [_plain(column) for column in table.columns]
@@ -73,35 +73,36 @@ def render_table(table: Table) -> str:
     textual = [i for i in range(len(header)) if i not in table.numeric] or [0]
     # Headings wrap before any cell does.
     unbroken = [max(map(len, ["", *name.split(), *(row[i] for row in rows)])) for i, name in enumerate(header)]
-    while natural != unbroken and _line_width(natural) > WIDTH:
+    while natural != unbroken and _line_width(natural) > width:
         natural[max(range(len(natural)), key=lambda i: natural[i] - unbroken[i])] -= 1
-    widths = _fit(natural, textual)
-    if _line_width(widths) > WIDTH:
+    widths = _fit(natural, textual, width)
+    if _line_width(widths) > width:
         # An interval may stand below its figure.
         parts = [
             [part for row in rows for part in (_parts(row[i]) if i in table.with_intervals else [row[i]])]
             for i in range(len(header))
         ]
-        widths = _fit([max(map(len, ["", *name.split(), *parts[i]])) for i, name in enumerate(header)], textual)
-    if _line_width(widths) > WIDTH and len(header) > 2:
-        return "\n\n".join(map(render_table, _halves(table))) + "\n".join(["", *textwrap.wrap(footnote, WIDTH)])
-    widths = _fit(widths, list(range(len(header))), narrowest=1)
-    lines = [*textwrap.wrap(plain(table.title), WIDTH), *_lines(header, widths, table.numeric)]
-    lines.append("-" * min(WIDTH, _line_width(widths)))
+        widths = _fit([max(map(len, ["", *name.split(), *parts[i]])) for i, name in enumerate(header)], textual, width)
+    if _line_width(widths) > width and len(header) > 2:
+        halves = [render_table(half, width) for half in _halves(table)]
+        return "\n\n".join(halves) + "\n".join(["", *textwrap.wrap(footnote, width)])
+    widths = _fit(widths, list(range(len(header))), width, narrowest=1)
+    lines = [*textwrap.wrap(plain(table.title), width), *_lines(header, widths, table.numeric)]
+    lines.append("-" * min(width, _line_width(widths)))
     for row in rows:
         lines += _lines(row, widths, table.numeric, table.with_intervals)
-    lines += textwrap.wrap(footnote, WIDTH)
+    lines += textwrap.wrap(footnote, width)
     return "\n".join(lines)
 
 
-def blocks_for_terminal(blocks: Iterable[Block]) -> str:
+def blocks_for_terminal(blocks: Iterable[Block], width: int = WIDTH) -> str:
     """The headings, paragraphs, commands and tables among these blocks, in their order."""
     parts = []
     for block in blocks:
         if isinstance(block, Table):
-            parts.append(render_table(block))
+            parts.append(render_table(block, width))
         elif isinstance(block, Command | TableCommand):
             parts[-1] += "".join(f"\n  {plain(line)}" for line in block.lines)
         elif isinstance(block, Heading | Paragraph):
-            parts.append(textwrap.fill(plain(block.text), WIDTH, break_on_hyphens=False))
+            parts.append(textwrap.fill(plain(block.text), width, break_on_hyphens=False))
     return "\n\n".join(parts)

@@ -358,7 +358,8 @@ def test_the_references_timings_stand_beside_every_table_of_timings(tmp_path):
         printed = report.write_report(Path(later), tmp_path)
     assert max(len(line) for line in printed.splitlines() if str(tmp_path) not in line) <= 100
     estimates = json.loads((tmp_path / "estimates.json").read_text())
-    assert untraced((tmp_path / "report.md").read_text(), formatted, estimates) == []
+    for page in ("report.md", "grid.md"):
+        assert untraced((tmp_path / page).read_text(), formatted, estimates) == []
     tables = tmp_path / "tables/report"
     assert (tables / "grid.csv").read_text() == (tables / "reference_grid.csv").read_text()
     for name, quantity in (("speedup", "speedup"), ("scaling", "speedup"), ("communication", "ms")):

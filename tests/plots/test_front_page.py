@@ -26,10 +26,10 @@ def redrawn(tmp_path_factory):
     return printed, (folder / "report.md").read_text()
 
 
-def test_the_excerpt_is_the_start_and_the_end_of_what_the_run_prints(redrawn):
+def test_the_excerpt_is_the_end_of_what_the_run_prints(redrawn):
     printed, _ = redrawn
     start, end = front_page.quick_output(quick.REFERENCE).split("\n...\n")
-    assert printed.startswith(start) and printed.splitlines()[-1] == end
+    assert start in "\n".join(printed.splitlines()[-23:]) and printed.splitlines()[-1] == end
 
 
 def test_the_terminal_names_the_largest_share_of_communication(redrawn):

@@ -20,3 +20,6 @@ def test_auto_stands_at_the_most_threads_that_it_could_choose(monkeypatch):
     row = dict(zip(table.columns, table.rows[-1].cells, strict=True))
     assert row["parallel mode"] == "auto" and row["6 workers"].startswith("4.5")
     assert "4.5" in scaling_curve.curve_answer(records)[0].text
+    printed, _ = scaling_curve.curve_screen_blocks(records)
+    assert [row.cells[:2] for row in printed.rows[:2]] == [("2", "1.50"), ("4", "2.50")]
+    assert (printed.columns[-1], printed.rows[-1].cells[-1]) == ("auto", "4.50")

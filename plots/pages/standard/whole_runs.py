@@ -33,6 +33,8 @@ METHOD = (
 # With four digits, the quotient of two times gives the speedup to its last digit.
 _DIGITS_OF_SECONDS = 4
 _COMMAND_LETTERS = 95
+# Repeated speedups of whole runs differ by up to this share (docs/measuring.md).
+_NOISE = 0.06
 
 
 def _share(estimate: Measured) -> str:
@@ -92,6 +94,24 @@ def _comparable(group: Group, cell: Cell) -> Cell:
     elif not _has_other_weights(group, cell) or (_holds_target(cell) and _holds_target(_baseline(group))):
         return cell
     return replace(cell, estimates={name: row for name, row in cell.estimates.items() if name != "run_speedup"})
+
+
+def seconds_of(cell: Cell) -> float:
+    return cell.estimates["run_seconds"].value
+
+
+def comparable_rows(group: Group) -> list[Cell]:
+    return [_comparable(group, cell) for cell in group.having("run_seconds")]
+
+
+def ranked_rows(group: Group) -> list[Cell]:
+    """The baseline and the rows with a sound speedup, beginning with the fastest."""
+    rows = []
+    for cell in comparable_rows(group):
+        speedup = cell.estimates.get("run_speedup")
+        if cell.name == _baseline(group).name or (speedup and not speedup.faults):
+            rows.append(cell)
+    return sorted(rows, key=seconds_of)
 
 
 def _label(group: Group, cell: Cell) -> str:
@@ -167,6 +187,33 @@ def command(group: Group) -> TableCommand:
     return TableCommand(tuple(map(literal, lines)))
 
 
+def fastest_sentences(group: Group) -> Iterator[str]:
+    """Names the fastest row by its options, and the rows that are too close to tell from it."""
+    if len(ranked := ranked_rows(group)) < 2:
+        return
+    best, *others = ranked
+    options = group.records.plan["cells"][best.name]["options"]
+    words = " ".join(f"--{name} {options[name]}" for name in ("collect", "workers", "device") if name in options)
+    cause = ", which also divides the learning" if best.configuration["learner_threads"] > 1 else ""
+    yield f"**Fastest: {literal(words) or 'the serial run'}**{cause}."
+    if close := [literal(cell.label) for cell in others if seconds_of(cell) < (1 + _NOISE) * seconds_of(best)]:
+        yield f"Its lead over {listed(close)} is below {percent(_NOISE, 1)}, which may be noise."
+
+
+def row_remarks(group: Group) -> Iterator[str]:
+    """What the table says of single rows, for a reader who sees only their bars."""
+    baseline = _baseline(group)
+    if baseline.runs and not _holds_target(baseline):
+        yield f"The {literal(baseline.label)} run missed the target."
+    if marked := [_label(group, cell) for cell in group.measured if _label(group, cell) != cell.label]:
+        yield f"Unlike the serial run: {literal(listed(marked))}."
+    if absent := [cell.label for cell in group.cells if not cell.runs]:
+        yield f"Not timed: {literal(listed(absent))}."
+    same = [cell for cell in group.measured if not _has_other_weights(group, cell)]
+    if baseline.runs and len(same) > 1:
+        yield f"The weights of {len(same)} modes are bitwise the same: {literal(min(_digests(baseline)))}."
+
+
 def gpu_sentences(group: Group) -> Iterator[str]:
     """What the GPU itself gained. Its row's speedup also has the gain of the rollout threads."""
     for cell in group.measured:
@@ -175,8 +222,8 @@ def gpu_sentences(group: Group) -> Iterator[str]:
         gain = Estimates(group.records).of(f"{group.study}.gpu_learning", cell.name)
         if gain and not gain.faults:
             yield (
-                f"The GPU's row collects as the threads' row does. It learned {hundredths_with_interval(gain)} "
-                f"times as fast as that row, and ended at a return of {whole(QUANTITIES['last_return'](cell.record))}."
+                f"The GPU learned {hundredths_with_interval(gain)} times as fast as the CPU in the threads' row, which "
+                f"collects alike. It ended at a return of {whole(QUANTITIES['last_return'](cell.record))}."
             )
 
 

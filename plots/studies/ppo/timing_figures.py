@@ -11,7 +11,7 @@ from experiments.criteria.documents import Documents
 from plots.estimates.measured import Measured
 from plots.figures.curves import Line, Panel, lines_figure, line_through
 from plots.figures.stacked_bars import bars_figure
-from plots.figures.drawing import GREY, MODE_COLOURS
+from plots.figures.drawing import BLACK, GREY, MODE_COLOURS
 from plots.records import RecordSet
 from plots.render.blocks import Figure
 from plots.render.formats import number
@@ -100,7 +100,8 @@ def speedup_figure(documents: Documents, records: RecordSet) -> Figure | None:
     parallel = {row["workers"]: row["speedup"] for row in documents.rows("D4.speed") if "parallel" in row["configuration"]}
     forms = (("reported: distributed PPO", "x--", distributed), ("reported: parallel PPO", "+", parallel))
     reported = [Line(label, GREY, list(points), list(points.values()), form) for label, form, points in forms]
-    return _by_workers("speedup", records, _SPEEDUPS, reported, "speedup over the program's\nown single process")
+    ideal = Line("ideal", BLACK, _WORKERS, _WORKERS, ":")
+    return _by_workers("speedup", records, _SPEEDUPS, [ideal, *reported], "speedup over the program's\nown single process")
 
 
 def communication_figure(experiment: Experiment, documents: Documents, records: RecordSet) -> Figure | None:

@@ -1,0 +1,62 @@
+"""The headline on several machines, as one table that begins with the fastest."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from contextlib import suppress
+from pathlib import Path
+
+from experiments.planning.quick import HEADLINE_GROUP
+from experiments.running.freshness import RecordError
+from plots.pages.standard.groups import Group
+from plots.pages.standard.whole_runs import ranked_rows, seconds_of
+from plots.pages.stopwatch import timed_trainings
+from plots.records import RecordSet, load_records
+from plots.records.archive import records_in, unpacked
+from plots.records.lazy_record import read_lazily
+from plots.render.blocks import Row, Table
+from plots.render.formats import NOTHING, tenths
+from plots.render.text import literal
+
+THIS_RUN = "this run"
+_COLUMNS = ("machine", "cores", "serial seconds", "best seconds", "speedup", "best mode", "digest", "commit")
+_HASH_LETTERS = 8
+
+
+def headline_of(records: RecordSet) -> Group | None:
+    """The headline's rows, or None if its serial run was not timed."""
+    groups = [group for group in timed_trainings(records) if group.name == HEADLINE_GROUP]
+    return next(filter(ranked_rows, groups), None)
+
+
+def stored_headlines(paths: Iterable[Path], ours: Group) -> list[tuple[str, Group]]:
+    """The headlines of other runs, each with its CPU's name. A run that is missing or damaged is left out."""
+    found = []
+    for path in filter(Path.exists, paths):
+        with suppress(RecordError), unpacked(records_in(path)) as folder:
+            theirs = headline_of(load_records(folder, read_lazily))
+            if theirs and theirs.cells[0].record["started_at"] != ours.cells[0].record["started_at"]:
+                found.append((theirs.records.plan["machine"]["cpu"], theirs))
+    return found
+
+
+def _row(name: str, group: Group) -> Row:
+    serial = group.cells[0]
+    best = ranked_rows(group)[0]
+    cells = (
+        literal(name),
+        str(group.records.usable_cores),
+        tenths(seconds_of(serial)),
+        tenths(seconds_of(best)),
+        f"{seconds_of(serial) / seconds_of(best):.2f}",
+        literal(best.label),
+        literal(serial.record.get("parameters_digest", NOTHING)[:_HASH_LETTERS]),
+        literal(serial.record["provenance"].get("commit", NOTHING)[:_HASH_LETTERS]),
+    )
+    return Row(cells, strong=name == THIS_RUN)
+
+
+def ranking_table(headlines: Iterable[tuple[str, Group]]) -> Table:
+    ranked = sorted(headlines, key=lambda entry: seconds_of(ranked_rows(entry[1])[0]))
+    title = f"{literal(ranked[0][1].title)} on each machine. Equal digests mean bitwise the same serial weights"
+    return Table("headline", title, _COLUMNS, tuple(_row(*entry) for entry in ranked), frozenset({1, 2, 3, 4}))

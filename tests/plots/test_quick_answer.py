@@ -1,0 +1,104 @@
+"""The answer with which a quick run ends and its page begins, and the table that ranks machines by it."""
+
+import copy
+import csv
+import re
+from dataclasses import replace
+
+import pytest
+from matplotlib.figure import Figure
+from program import ROOT
+
+from plots import report
+from plots.estimates.measured import Measured
+from plots.pages import quick
+from plots.pages.machine_ranking import headline_of, stored_headlines
+from plots.pages.screen import headline_text
+from plots.pages.standard import whole_runs
+from plots.pages.stopwatch import timed_trainings
+from plots.records import load_records
+from plots.render.footnote import ROUGH_NOTE
+
+RUN = ROOT / "tests/released/74091d9e/quick.tar.xz"
+STOPWATCH = ROOT / "results/reference/stopwatch"
+
+
+@pytest.fixture(autouse=True)
+def without_drawing(monkeypatch):
+    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+
+
+@pytest.fixture(scope="module")
+def records():
+    return load_records(RUN)
+
+
+def scripted(records, **phases):
+    """The headline with only these modes. Each has its seconds of collecting, learning, evaluating and the rest."""
+    runs = {}
+    for mode, seconds in phases.items():
+        (cell,) = (name for name in records.runs if name.startswith(f"stopwatch.cheetah-{mode}"))
+        run = copy.deepcopy(records.runs[cell][1])
+        run["seconds"] |= dict(zip(("collect", "learn", "evaluate"), seconds, strict=False))
+        run["turns"]["spans"] = [[0, sum(seconds)]]
+        run["steps_per_second"] = 1
+        runs[cell] = {1: run}
+    return timed_trainings(replace(records, runs=runs))[0]
+
+
+def test_all_bars_have_one_scale_and_the_phases_of_their_run(records):
+    text = headline_text(scripted(records, serial=(48, 24, 8, 4), threads=(24, 24, 4, 4)))
+    assert re.search(r"^serial +#{24}={12}\.{4}-{2} +84.0$", text, re.MULTILINE)
+    assert re.search(r"^threads +#{12}={12}\.{2}-{2} +56.0 +1.50 +1.50$", text, re.MULTILINE)
+
+
+@pytest.mark.parametrize(
+    ("serial", "auto", "winner", "is_close"),
+    [(40, 10, "--workers auto", False), (40, 20.5, "--collect threads", True), (10, 30, "serial", False)],
+)
+def test_the_fastest_mode_is_named_and_so_is_one_within_the_noise(records, serial, auto, winner, is_close):
+    group = scripted(records, serial=(serial, 1, 1), threads=(20, 1, 1), auto=(auto, 1, 1))
+    fastest, *doubts = whole_runs.fastest_sentences(group)
+    assert winner in fastest and any("auto" in doubt for doubt in doubts) == is_close
+
+
+def test_without_the_serial_run_there_are_bars_but_no_winner_and_no_rank(records):
+    group = scripted(records, threads=(20, 1, 1), auto=(10, 1, 1))
+    assert "###" in headline_text(group) and not list(whole_runs.fastest_sentences(group))
+    assert headline_of(group.records) is None
+
+
+def test_the_first_page_has_one_answer_and_leaves_the_rest_to_the_second(tmp_path, monkeypatch):
+    material = quick.quick_material(RUN)
+    for row, value in (("control", 1.23), ("threads-2", 3.45)):
+        names = {"id": f"planted-{row}", "comparison": "workers.speedup", "subject": f"workers.grid_sac-{row}"}
+        material.estimates.append(Measured(value, value, value, 6, faults=("too high",), **names))
+    monkeypatch.setattr(quick, "quick_material", lambda _: material)
+    report.write_report(RUN, tmp_path)
+    first, second = ((tmp_path / page).read_text() for page in ("report.md", "grid.md"))
+    assert first.index("Xeon") < first.index("headline.svg") < first.index("<!--") < first.index("**this run**")
+    # A machine with a GPU has one table more.
+    assert first.count("<!--") <= 5 and "(grid.md)" in first
+    assert "Failed" not in first and "1.23" in first
+    assert "planted-threads" in second and "planted-control" not in second
+    for page in (first, second):
+        assert "(rough)" not in page and page.count(ROUGH_NOTE) == 1
+    assert all((tmp_path / f"tables/report/{name}.csv").is_file() for name in re.findall(r"<!-- (\S+)", second))
+
+
+def test_a_run_is_not_ranked_against_itself_or_a_damaged_one(records, tmp_path):
+    (tmp_path / "torn.tar.xz").write_bytes(RUN.read_bytes()[:1000])
+    assert stored_headlines([RUN, tmp_path / "torn.tar.xz", tmp_path / "missing"], headline_of(records)) == []
+
+
+def test_the_comparison_of_machines_begins_with_the_fastest_headline(records, tmp_path):
+    assert report.main([str(RUN), str(STOPWATCH), "--output", str(tmp_path)]) == 0
+    assert re.search(r"<!-- (\S+)", (tmp_path / "machines.md").read_text())[1] == "headline"
+    rows = list(csv.DictReader((tmp_path / "tables/machines/headline.csv").read_text().splitlines()))
+    assert float(rows[0]["best seconds"]) < float(rows[1]["best seconds"])
+    (row,) = (row for row in rows if row["machine"] == "quick")
+    runs = [records.runs[f"stopwatch.cheetah-{mode}"][1] for mode in ("serial", "auto")]
+    serial, auto = (sum(seconds for _, seconds in run["turns"]["spans"]) for run in runs)
+    figures = [float(row[column]) for column in ("serial seconds", "best seconds", "speedup")]
+    assert figures == pytest.approx([serial, auto, serial / auto], rel=0.005)
+    assert row["digest"] == runs[0]["parameters_digest"][:8]
