@@ -127,7 +127,8 @@ def test_only_a_machine_with_a_gpu_plans_rows_that_learn_on_it(profile):
     without = study.plan(model_build())
     with_gpu = study.plan(replace(model_build(), gpus=("A100",)))
     added = with_gpu["cells"].keys() - without["cells"].keys()
-    assert added and all(with_gpu["cells"][name]["options"]["device"] == "cuda" for name in added)
+    on_cpu = {name for name in added if "device" not in with_gpu["cells"][name]["options"]}
+    assert on_cpu == {f"workers.large_{task}-{mode}" for task in ("sac", "cnn") for mode in ("serial", "auto")} < added
     assert "cuda" not in json.dumps(without) and not added & with_gpu["unavailable"].keys()
     assert added <= study.reasons(replace(model_build(), gpus=("A100",), cuda_reason="no LibTorch")).keys()
 
@@ -357,7 +358,8 @@ def test_the_references_timings_stand_beside_every_table_of_timings(tmp_path):
         printed = report.write_report(Path(later), tmp_path)
     assert max(len(line) for line in printed.splitlines() if str(tmp_path) not in line) <= 100
     estimates = json.loads((tmp_path / "estimates.json").read_text())
-    assert untraced((tmp_path / "report.md").read_text(), formatted, estimates) == []
+    for page in ("report.md", "grid.md"):
+        assert untraced((tmp_path / page).read_text(), formatted, estimates) == []
     tables = tmp_path / "tables/report"
     assert (tables / "grid.csv").read_text() == (tables / "reference_grid.csv").read_text()
     for name, quantity in (("speedup", "speedup"), ("scaling", "speedup"), ("communication", "ms")):

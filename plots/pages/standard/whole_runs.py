@@ -7,6 +7,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
+from experiments.criteria.quantities import QUANTITIES
+from experiments.planning.quick import STOPWATCH_STUDY
+from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.notes import listed
@@ -30,6 +33,8 @@ METHOD = (
 # With four digits, the quotient of two times gives the speedup to its last digit.
 _DIGITS_OF_SECONDS = 4
 _COMMAND_LETTERS = 95
+# Repeated speedups of whole runs differ by up to this share (docs/measuring.md).
+_NOISE = 0.06
 
 
 def _share(estimate: Measured) -> str:
@@ -71,11 +76,42 @@ def _has_failed(group: Group, cell: Cell) -> bool:
     return any(run["cell"] == cell.name and run["record"] in plan["failures"] for run in plan["runs"])
 
 
+def _is_gpu_row(group: Group, cell: Cell) -> bool:
+    """Whether this is the built-in study's row on a GPU, which is to train the serial run's steps."""
+    return group.study == STOPWATCH_STUDY and cell.configuration.get("device", "cpu") != "cpu"
+
+
+def _has_other_steps(group: Group, cell: Cell) -> bool:
+    runs = [*cell.runs.values(), *_baseline(group).runs.values()]
+    return len({run["counts"]["environment_steps"] for run in runs}) > 1
+
+
 def _comparable(group: Group, cell: Cell) -> Cell:
-    """The row, without its speedup if it did other work than the baseline and either of them missed the target."""
-    if not _has_other_weights(group, cell) or (_holds_target(cell) and _holds_target(_baseline(group))):
+    """The row, without its speedup unless it did the baseline's work or both of them trained to the target."""
+    if _is_gpu_row(group, cell):
+        if not _has_other_steps(group, cell):
+            return cell
+    elif not _has_other_weights(group, cell) or (_holds_target(cell) and _holds_target(_baseline(group))):
         return cell
     return replace(cell, estimates={name: row for name, row in cell.estimates.items() if name != "run_speedup"})
+
+
+def seconds_of(cell: Cell) -> float:
+    return cell.estimates["run_seconds"].value
+
+
+def comparable_rows(group: Group) -> list[Cell]:
+    return [_comparable(group, cell) for cell in group.having("run_seconds")]
+
+
+def ranked_rows(group: Group) -> list[Cell]:
+    """The baseline and the rows with a sound speedup, beginning with the fastest."""
+    rows = []
+    for cell in comparable_rows(group):
+        speedup = cell.estimates.get("run_speedup")
+        if cell.name == _baseline(group).name or (speedup and not speedup.faults):
+            rows.append(cell)
+    return sorted(rows, key=seconds_of)
 
 
 def _label(group: Group, cell: Cell) -> str:
@@ -83,7 +119,8 @@ def _label(group: Group, cell: Cell) -> str:
     marks = {
         "oversubscribed": cell.oversubscribed,
         "other weights": has_other_weights,
-        "missed the target": has_other_weights and not _holds_target(cell),
+        "missed the target": has_other_weights and not _holds_target(cell) and not _is_gpu_row(group, cell),
+        "other steps": _is_gpu_row(group, cell) and _has_other_steps(group, cell),
     }
     if found := [mark for mark, applies in marks.items() if applies]:
         return f"{cell.label} ({', '.join(found)})"
@@ -150,7 +187,51 @@ def command(group: Group) -> TableCommand:
     return TableCommand(tuple(map(literal, lines)))
 
 
+def fastest_sentences(group: Group) -> Iterator[str]:
+    """Names the fastest row by its options, and the rows that are too close to tell from it."""
+    if len(ranked := ranked_rows(group)) < 2:
+        return
+    best, *others = ranked
+    options = group.records.plan["cells"][best.name]["options"]
+    words = " ".join(f"--{name} {options[name]}" for name in ("collect", "workers", "device") if name in options)
+    cause = ", which also divides the learning" if best.configuration["learner_threads"] > 1 else ""
+    yield f"**Fastest: {literal(words) or 'the serial run'}**{cause}."
+    if close := [literal(cell.label) for cell in others if seconds_of(cell) < (1 + _NOISE) * seconds_of(best)]:
+        yield f"Its lead over {listed(close)} is below {percent(_NOISE, 1)}, which may be noise."
+
+
+def row_remarks(group: Group) -> Iterator[str]:
+    """What the table says of single rows, for a reader who sees only their bars."""
+    baseline = _baseline(group)
+    if baseline.runs and not _holds_target(baseline):
+        yield f"The {literal(baseline.label)} run missed the target."
+    if marked := [_label(group, cell) for cell in group.measured if _label(group, cell) != cell.label]:
+        yield f"Unlike the serial run: {literal(listed(marked))}."
+    if absent := [cell.label for cell in group.cells if not cell.runs]:
+        yield f"Not timed: {literal(listed(absent))}."
+    same = [cell for cell in group.measured if not _has_other_weights(group, cell)]
+    if baseline.runs and len(same) > 1:
+        yield f"The weights of {len(same)} modes are bitwise the same: {literal(min(_digests(baseline)))}."
+
+
+def gpu_sentences(group: Group) -> Iterator[str]:
+    """What the GPU itself gained. Its row's speedup also has the gain of the rollout threads."""
+    for cell in group.measured:
+        if not _is_gpu_row(group, cell):
+            continue
+        gain = Estimates(group.records).of(f"{group.study}.gpu_learning", cell.name)
+        if gain and not gain.faults:
+            yield (
+                f"The GPU learned {hundredths_with_interval(gain)} times as fast as the CPU in the threads' row, which "
+                f"collects alike. It ended at a return of {whole(QUANTITIES['last_return'](cell.record))}."
+            )
+
+
 def sentence(group: Group) -> str:
+    return " ".join([_speedup_sentence(group), *gpu_sentences(group)])
+
+
+def _speedup_sentence(group: Group) -> str:
     """A sentence with the baseline's time and the range of the speedups. One seed cannot rank modes that are close."""
     baseline = _baseline(group)
     run = f"The {literal(baseline.label)} run"
