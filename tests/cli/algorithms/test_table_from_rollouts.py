@@ -6,7 +6,7 @@ import discrete_worlds
 import numpy as np
 import pytest
 from discrete_worlds import ACTIONS, LAYOUTS, STATES, mask_of
-from program import read_json, run
+from program import ROOT, read_json, run
 from record_schema import faults_of
 
 import prl
@@ -132,3 +132,10 @@ def test_an_observation_outside_its_space_never_reaches_the_table(tmp_path):
     outcome = run(f"train --algorithm sarsa --env {WORLDS}:outside_its_space".split(), tmp_path)
     assert outcome.status == 1
     assert "Discrete(3)" in outcome.errors
+
+
+def test_a_stored_table_still_takes_the_shortest_path_along_the_cliff(tmp_path):
+    stored = ROOT / "tests/released/table.policy"
+    assert prl.load_policy(stored).table.shape == (48, 4)
+    assert run(["evaluate", str(stored), "--episodes", "1", "--record", "e.json"], tmp_path).status == 0
+    assert read_json(tmp_path / "e.json")["returns"] == [-13]
