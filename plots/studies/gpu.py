@@ -89,7 +89,7 @@ def checks_text(document: dict[str, Any]) -> str:
     device = ", ".join(f"{what} {context[what]}" for what in ("device", "capability", "driver", "cuda", "commit") if context.get(what))
     passed = f"{len(checks) - len(failing)} of {len(checks)} checks pass, most against the CPU"
     verb = "checked" if is_stand_in(context["device"]) else "measured"
-    text = f"The kernels were {verb} on {device}; {passed}" + (f"; failing: {', '.join(failing)}." if failing else ".")
+    text = f"The GPU's code was {verb} on {device}; {passed}" + (f"; failing: {', '.join(failing)}." if failing else ".")
     if unfinished := context.get("unfinished"):
         text += f" These parts of the run did not finish: {', '.join(unfinished)}."
     return text
