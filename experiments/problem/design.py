@@ -204,6 +204,8 @@ class Design:
                     f"{duration(steps['median'])} and the longest {duration(steps['longest'])}. "
                     "A busy machine can cause this too."
                 )
+        if launches < FEWEST_LAUNCHES and blocking:
+            self.left_out.insert(0, "Your steps wait, so more workers than cores can help.")
         if launches < FEWEST_LAUNCHES or self._lacks_basic_modes(modes, timings):
             self.left_out.insert(0, self._budget_for_basic_modes(modes))
         most_workers = max(self._mpi_cores, most_blocking_workers(cores)) if blocking else self._mpi_cores
@@ -286,7 +288,7 @@ class Design:
         return f"Enough timings to rank the modes are predicted to fit into {self._budget_option(seconds)}."
 
     def _remedy(self, modes: list[Mode], trained: list[Mode]) -> str:
-        training_seconds = seconds_for_whole_trainings(self._probe, trained)
+        training_seconds = seconds_for_whole_trainings(self._probe.for_trainings, trained)
         seconds = training_seconds
         while seconds - self._timing_seconds(self._usable(modes), seconds) < training_seconds:
             seconds *= 1.1
@@ -299,7 +301,9 @@ class Design:
         while self._ask_about(wanted):
             wanted = training_modes(self._probe, self._usable(modes), self._main_place)
         seconds = self._budget.left(_PLANNED_SHARE) - timing_seconds
-        trainings = fit_trainings(self._probe, wanted, seconds) or fit_exact_training(self._probe, wanted, seconds)
+        whole = self._probe.for_trainings
+        wanted = with_serial_batches(wanted, whole.configuration)
+        trainings = fit_trainings(whole, wanted, seconds) or fit_exact_training(whole, wanted, seconds)
         self.trainings = trainings
         if trainings is None:
             self.left_out.append(
@@ -316,7 +320,7 @@ class Design:
             labels = ", ".join(mode.label for mode in cut)
             self.left_out.append(f"The budget has no room for whole trainings in these modes: {labels}.")
         if trainings.is_shortened:
-            size = self._probe.configuration["steps_per_round"]
+            size = whole.configuration["steps_per_round"]
             self.left_out.append(
                 f"The budget shortens each training from {size * self._probe.rounds:,} "
                 f"to {size * trainings.rounds:,} steps. {self._remedy(modes, wanted)}"

@@ -52,7 +52,7 @@ _WORDS[GPU_LEARNER.workers] = "GPU learner"
 
 def blocking_share(workload: Workload) -> float:
     """The share of a step's time in which it waits. It is 0 unless `prl advise` would call the steps blocking."""
-    if "cpu_share" not in workload.profile or not workload.blocks:
+    if not workload.blocks:
         return 0.0
     return round(1 - float(workload.profile["cpu_share"]), 2)
 

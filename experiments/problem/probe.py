@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+import math
+from dataclasses import dataclass, field, replace
 
 from experiments.criteria.run_traits import are_uneven
 from experiments.machine.build import Build
@@ -10,13 +11,15 @@ from experiments.planning.runner_check import EVALUATION_EPISODES, Refused, ask_
 from experiments.problem.short_budget import SlowProblem
 from experiments.problem.study_text import Options, options_of, words_of
 from prl.advice.problem import Budget, OutOfTime, Problem
-from prl.advice.workload import Workload, measure
+from prl.advice.workload import Workload, measure, steps_block
 from prl.errors import Error
 from prl.options import given
 from prl.records import Record
 
 _LONG_EPISODE_STEPS = 1000
 _MOST_ADDED_ENVIRONMENTS = 16
+# A serial round of blocking steps may take this share of the probe's budget, which leaves time to rank the modes.
+_SHARE_OF_A_ROUND = 0.01
 # These algorithm names imply a parallel mode, which the study varies.
 _SHORTHANDS = ("a3c", "impala", "ape-x", "apex", "ape_x")
 
@@ -32,6 +35,25 @@ class Probe:
     profile_seconds: float = 0.0  # of a launch that loads the environment and takes a few steps
     # The groups of the study that is extended, by name. A run is reused only if its options stay the same.
     earlier: dict[str, Options] = field(default_factory=dict)
+    whole_profile: Record | None = None  # that of the user's own rounds, if the workload has shorter ones
+
+    @property
+    def for_trainings(self) -> Probe:
+        """The probe with rounds of the user's own length."""
+        if self.whole_profile is None:
+            return self
+        factor = self.whole_profile["configuration"]["steps_per_round"] / self.workload.steps
+        workload = replace(
+            self.workload,
+            profile=self.whole_profile,
+            steps=factor * self.workload.steps,
+            collect_seconds=factor * self.workload.collect_seconds,
+            learn_seconds=factor * self.workload.learn_seconds,
+            updates=factor * self.workload.updates,
+            # The start-up includes a warm-up round.
+            start_up_seconds=self.workload.start_up_seconds + (factor - 1) * self.workload.seconds,
+        )
+        return replace(self, workload=workload, whole_profile=None)
 
     def earlier_group(self, name: str) -> Options:
         return self.earlier.get(name, {"options": {}, "cells": {}, "replicates": 1})
@@ -53,7 +75,27 @@ class Probe:
             filling = int(options["warmup-rounds"]) - 1
             options["learning-starts"] = filling * self.configuration["steps_per_round"]
             options["warmup-rounds"] = filling + 2
+        if self.whole_profile is not None:
+            options["steps-per-round"] = self.configuration["steps_per_round"]
         return options
+
+
+def _with_shorter_rounds(profile: Record, seconds: float) -> Record | None:
+    """The profile with its rounds halved until their blocking steps fit into `seconds`, or None if they stay.
+
+    Only rounds of several minibatches are halved, since their learning then shrinks about in proportion.
+    """
+    configuration = profile["configuration"]
+    settings = configuration["hyperparameters"]
+    if "minibatch" not in settings or not steps_block(profile):
+        return None
+    unit = math.lcm(settings["minibatch"], configuration["environments"])
+    steps = configuration["steps_per_round"]
+    while steps * profile["step_seconds"]["mean"] > seconds and steps % (2 * unit) == 0:
+        steps //= 2
+    if steps == configuration["steps_per_round"]:
+        return None
+    return profile | {"configuration": configuration | {"steps_per_round": steps}}
 
 
 def _in_plain_terms(options: Options, configuration: Record) -> Options:
@@ -107,10 +149,21 @@ def probe(build: Build, options: Options, cores: int, budget: Budget, spare_seco
         notes.append(f"Workers cannot share the preset's single environment, so the study uses {environments}.")
     options = _in_plain_terms(options, profile["configuration"])
     options = {key: value for key, value in options.items() if key not in ("steps", "rounds")}
-    problem = Problem(build.program, tuple(words_of(options)))
+    timed_options = dict(options)
+    shorter = None
+    if "steps-per-round" not in options:
+        shorter = _with_shorter_rounds(profile, _SHARE_OF_A_ROUND * budget.seconds)
+    if shorter:
+        whole_steps = profile["configuration"]["steps_per_round"]
+        timed_options["steps-per-round"] = shorter["configuration"]["steps_per_round"]
+        notes.append(
+            f"Because the steps are slow, the timings have rounds of {timed_options['steps-per-round']:,} steps. "
+            f"--steps-per-round {whole_steps} times rounds of the full length."
+        )
+    problem = Problem(build.program, tuple(words_of(timed_options)))
     before = budget.used()
     try:
-        workload = measure(problem, budget, profile)
+        workload = measure(problem, budget, shorter or profile)
     except OutOfTime:
         raise SlowProblem(profile, profile_seconds, budget.used() - before) from None
     except Error as error:
@@ -124,4 +177,5 @@ def probe(build: Build, options: Options, cores: int, budget: Budget, spare_seco
     except OutOfTime:
         notes.append("Whole trainings are left out, because an evaluation takes too long for the budget.")
     length_is_given = bool(named.keys() & {"--steps", "--rounds"})
-    return Probe(options, workload, profile["rounds"], length_is_given, episode_seconds, notes, profile_seconds)
+    probed = Probe(options, workload, profile["rounds"], length_is_given, episode_seconds, notes, profile_seconds)
+    return replace(probed, whole_profile=profile) if shorter else probed

@@ -156,7 +156,10 @@ class Request:
             probed = probe(build, options, cores, probing, budget.left() - probing.left())
         except SlowProblem as slow:
             raise self._too_short(slow) from None
-        round_time = f"a round of the preset {probed.configuration['preset']} takes {probed.workload.seconds:.2g} s"
+        round_name = "a shortened round" if probed.whole_profile else "a round"
+        round_time = (
+            f"{round_name} of the preset {probed.configuration['preset']} takes {probed.workload.seconds:.2g} s"
+        )
         print(f"{round_time}; checking which modes can run it", flush=True)
         probed = replace(probed, earlier=earlier or {})
         design = Design(build, self.hosts, probed, budget)

@@ -151,7 +151,9 @@ def fit_timings(probe: Probe, modes: list[Mode], main_place: str, seconds: float
     if timings_of(modes).launches(seconds) < FEWEST_LAUNCHES:
         modes = basic or modes
     # Threads, processes and MPI stay as long as each can be timed once, although so few launches name no winner.
-    if timings_of(modes).pass_seconds > seconds:
+    # But where steps mostly wait, a firm number of workers matters more than their place.
+    passes = FEWEST_LAUNCHES if blocking_share(probe.workload) > MOSTLY else 1
+    if passes * timings_of(modes).pass_seconds > seconds:
         modes = [mode for mode in basic if mode.place == main_place] or modes
     return timings_of(modes)
 

@@ -21,12 +21,22 @@ from prl.measuring.ranking import provisional_sentences
 _OF_A_TIMING = (*TIMING_OPTIONS, "learning-starts", "evaluate-every", "final-episodes")
 
 
+def _has_shortened_rounds(group: Group, cell: str, study_options: Record) -> bool:
+    """Whether `--env` may have shortened the rounds of blocking steps. Asynchronous cells need their own sizes."""
+    known = group.known[cell]
+    if not known.record.get("blocking_share") or "steps-per-round" in study_options:
+        return False
+    return known.configuration.get("schedule") != "free-running"
+
+
 def _command(group: Group, cell: str, study_options: Record) -> list[Block]:
     planned = group.records.plan["cells"][cell]
     if planned["program"] or planned["hosts"] > 1:
         # Options alone would not repeat such a run. The study's commands.csv has its command.
         return []
     timing_only = [name for name in _OF_A_TIMING if name not in study_options or name == "seed"]
+    if _has_shortened_rounds(group, cell, study_options):
+        timing_only.append("steps-per-round")
     options = options_of_run(group.records, cell, without=timing_only)
     for name in options.keys() & _OF_A_TIMING:
         if not PLACEHOLDER.search(str(study_options[name])):

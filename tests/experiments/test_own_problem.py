@@ -377,3 +377,26 @@ def test_steps_too_slow_for_serial_trainings_still_get_the_curve_of_the_exact_mo
     (cell,) = {run.cell for run in runs if run.cell.group == "learning"}
     assert cell.workers == 16 and not cell.option("schedule") and not cell.option("agreement")
     assert cell.blocking_share == 0.95 and sum(run.estimate_seconds for run in runs) < 300
+
+
+@pytest.mark.parametrize(("words", "timed_steps"), [((), "64"), (("--steps-per-round", "2048"), "2048")])
+def test_slow_blocking_steps_shorten_only_the_timings_rounds(task_for, monkeypatch, words, timed_steps):
+    profile = PROFILE | {"cpu_share": 0.02, "networks": 1, "rounds": 49}
+    profile["step_seconds"] = {"mean": 0.02, "median": 0.02, "longest": 0.02}
+
+    def measured(problem, _, profile):
+        steps = profile["configuration"]["steps_per_round"]
+        return replace(WORKLOAD, steps=steps, collect_seconds=0.02 * steps, learn_seconds=1e-5 * steps, profile=profile)
+
+    monkeypatch.setattr(request, "probe", probe.probe)
+    monkeypatch.setattr(probe, "ask_runner", lambda *_: profile)
+    monkeypatch.setattr(probe, "measure", measured)
+    monkeypatch.setattr(probe.Problem, "launch", lambda *_: {})
+    monkeypatch.setattr(probe, "_episode_seconds", lambda *_: 0.1)
+    runs = runs_of(task_for(*words))
+    serial = [run for run in runs if run.cell.group == "strong" and run.cell.workers == 1]
+    assert {typed(run.arguments)["--steps-per-round"] for run in serial} == {timed_steps}
+    if not words:
+        assert len(serial) >= 3
+        trainings = [typed(run.arguments) for run in runs if run.cell.group == "learning"]
+        assert trainings and not any("--steps-per-round" in options for options in trainings)

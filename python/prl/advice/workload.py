@@ -64,8 +64,12 @@ class Workload:
 
     @property
     def blocks(self) -> bool:
-        """Whether steps mostly block. The threshold is low, as a Python step also waits for its interpreter to wake."""
-        return bool(self.profile["cpu_share"] < 0.7)
+        return steps_block(self.profile)
+
+
+def steps_block(profile: Record) -> bool:
+    """Whether steps mostly block. The threshold is low, as a Python step also waits for its interpreter to wake."""
+    return bool(profile.get("cpu_share", 1.0) < 0.7)
 
 
 def launch_seconds(budget: Budget) -> float:
