@@ -258,7 +258,7 @@ install-gpu-torch: FORCE $(python_packages)
 	@$(gpu_torch) install $(setup_log)
 
 .venv/requirements-torch.stamp: requirements-torch.txt tools/python_environment.sh | .venv/requirements.stamp
-	@$(gpu_torch) install $(setup_log)
+	@$(gpu_torch) provide $(setup_log)
 	@tools/python_environment.sh .venv $< $(setup_log) \
 	  "LibTorch (about 200 MB to download for the build without CUDA, 2.5 GB with)"
 	@touch $@

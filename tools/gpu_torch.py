@@ -2,6 +2,7 @@
 
     gpu_torch.py detect         succeeds if the driver shows a GPU
     gpu_torch.py install LOG    installs that build, unless .venv has a torch or GPU_TORCH=0 declines it
+    gpu_torch.py provide LOG    does the same, and otherwise installs the small build without CUDA
     gpu_torch.py check          says what to do if .venv still lacks such a build
 
 Without a GPU it prints and installs nothing.
@@ -84,22 +85,40 @@ def _from_pytorch(cuda: str) -> list[str]:
     return [f"{_pinned_torch()}+{build}", f"--index-url {_INDEX}{build}"]
 
 
+def _chosen_build() -> str:
+    """The build whose index the user has given to pip, such as cu126 or cpu. It is '' if there is none."""
+    indexes = " ".join(os.environ.get(name, "") for name in ("PIP_INDEX_URL", "PIP_EXTRA_INDEX_URL"))
+    found = re.search(re.escape(_INDEX) + r"(\w+)", indexes)
+    return found[1] if found else ""
+
+
+def _run_pip(lines: list[str], log: str, description: str) -> None:
+    requirements = Path(".venv/gpu-torch.txt")
+    requirements.write_text("\n".join(lines) + "\n")
+    subprocess.run(["tools/python_environment.sh", ".venv", requirements, log, description], check=False)
+
+
+def _install_for_cpu(log: str) -> None:
+    """pip would otherwise download PyPI's build, which is as large as the one that was left out."""
+    if _installed_cuda() is None and not _chosen_build():
+        _run_pip([f"{_pinned_torch()}+cpu", f"--index-url {_INDEX}cpu"], log, "torch without CUDA")
+
+
 def _install(gpu: _Gpu, log: str) -> None:
     cuda = gpu.fitting_cuda()
-    if not cuda or _installed_cuda() is not None or os.environ.get("GPU_TORCH") in ("0", "no", "false"):
+    is_declined = os.environ.get("GPU_TORCH", "").lower() in ("0", "n", "no", "false", "off")
+    if not cuda or _installed_cuda() is not None or is_declined or _chosen_build() == "cpu":
         return
-    if any(_INDEX in os.environ.get(name, "") for name in ("PIP_INDEX_URL", "PIP_EXTRA_INDEX_URL")):
-        return  # The user has chosen a build.
     if shutil.disk_usage(".venv").free < _NEEDED_GIGABYTES * 1e9:
         print(f"setup: torch for the GPU is not installed, since it needs {_NEEDED_GIGABYTES} GB of free disk")
         return
+    if build := _chosen_build():
+        _run_pip([_pinned_torch()], log, f"torch for the GPU from your index {build}, which GPU_TORCH=0 declines")
+        return
     print(f"setup: this machine has a GPU, and torch for CUDA {cuda} fits it and its driver")
     print("setup: to decline it, press Ctrl-C and add GPU_TORCH=0 to the make command", flush=True)
-    requirements = Path(".venv/gpu-torch.txt")
     lines = [_pinned_torch()] if cuda == _CUDA_OF_PYPI else _from_pytorch(cuda)
-    requirements.write_text("\n".join(lines) + "\n")
-    description = f"torch for CUDA {cuda} (about 3 GB to download)"
-    subprocess.run(["tools/python_environment.sh", ".venv", requirements, log, description], check=False)
+    _run_pip(lines, log, f"torch for CUDA {cuda} (about 3 GB to download)")
 
 
 def _check(gpu: _Gpu) -> None:
@@ -124,6 +143,10 @@ def _main(arguments: list[str]) -> int:
         case ["install", log]:
             if gpu:
                 _install(gpu, log)
+        case ["provide", log]:
+            if gpu:
+                _install(gpu, log)
+                _install_for_cpu(log)
         case ["check"]:
             if gpu:
                 _check(gpu)

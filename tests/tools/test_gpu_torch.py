@@ -119,6 +119,18 @@ def test_the_other_targets_take_the_fitting_torch_too(make, tmp_path):
     assert "+cu126" in installations(tmp_path)[0]
 
 
+@pytest.mark.parametrize("obstacle", ["GPU_TORCH=off", "FREE_BYTES=1e9"])
+def test_a_build_without_the_gpus_torch_takes_the_small_one(make, tmp_path, obstacle):
+    make(obstacle, goal="build")
+    assert "+cpu" in installations(tmp_path)[0]
+
+
+def test_the_first_command_installs_from_the_index_that_the_user_chose(make, tmp_path):
+    output = make("PIP_EXTRA_INDEX_URL=https://download.pytorch.org/whl/cu129", PRL_STAND_IN_DRIVER="12040")
+    (installation,) = installations(tmp_path)
+    assert "index-url" not in installation and builds_libtorch(tmp_path, output)
+
+
 @pytest.mark.parametrize("machine", ["x86_64", "aarch64"])
 def test_the_choice_agrees_with_torchs_own_table_of_its_builds(monkeypatch, machine):
     cuda = pytest.importorskip("torch").cuda
