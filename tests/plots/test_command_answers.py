@@ -26,10 +26,12 @@ def steps_to_100(*runs):
     return [window_of(runs).measure("steps_to_target", 100, run) for run in runs]
 
 
-def group_with(one=(), two=()):
+def group_with(one=(), two=(), pairs=None):
     records = load_records(ROOT / "tests/released/da23f242/commands.tar.xz")
     for workers, fields in enumerate((one, two), 1):
-        for run in records.runs[f"study.commands-sleeper-{workers}"].values():
+        cell = f"study.commands-sleeper-{workers}"
+        records.runs[cell] = dict(list(records.runs[cell].items())[:pairs])
+        for run in records.runs[cell].values():
             run.update(fields)
     (group,) = groups_of(records, "study")
     return group
@@ -98,3 +100,10 @@ def test_steps_that_fall_with_the_workers_hint_at_a_shared_file(steps, stopped, 
     fields = {"steps_from": "the sum of the episodes' lengths in monitor.csv", "stopped": stopped}
     group = group_with(*(fields | {"counts": {"environment_steps": count}} for count in (800, steps)))
     assert ("VecMonitor" in " ".join(limits(group))) == warns
+
+
+@pytest.mark.parametrize("pairs", [3, 5])
+def test_a_recommendation_from_few_pairs_is_provisional(pairs):
+    group = group_with(NO_TARGET | {"steps_per_second": 100}, NO_TARGET | {"steps_per_second": 200}, pairs)
+    assert recommended_workers(group) == 2
+    assert ("provisional" in repr(recommendation(group, ""))) == (pairs == 3)

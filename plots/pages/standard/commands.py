@@ -15,6 +15,7 @@ from plots.pages.standard.tables import estimate_column, group_table, held_seeds
 from plots.render.blocks import Block, Command, Recommendation, Row, Table
 from plots.render.formats import NOTHING, number, percent, whole, with_interval
 from plots.render.text import literal
+from prl.measuring.ranking import provisional_sentences
 from prl.records import return_key
 
 _CLEAR_REVERSAL = 1.05
@@ -121,6 +122,8 @@ def recommendation(group: Group, lead: str) -> list[Block]:
     else:
         text = f"{lead}By the time to the target, use **{titles([best])}**."
         text += f" Its median was {number(_held_seconds(best))} s of training."
+    if best is not baseline:
+        text = " ".join([text, *provisional_sentences(race.speedup.n)])
     if reversal := _reversal(group, best, by_steps):
         if best.is_partly_reported:
             return [Recommendation(f"{refusal} {reversal}.")]
