@@ -22,7 +22,10 @@ from prl.table_rows import TableRows
 
 # What writes the format that a suffix stands for.
 _OTHER_FORMATS = {
-    **dict.fromkeys((".onnx", ".ort"), "torch.onnx.export(policy.to_torch(), (observations,), FILE) with onnxscript"),
+    **dict.fromkeys(
+        (".onnx", ".ort"),
+        "torch.onnx.export(policy.to_torch(), (observations,), FILE), which needs pip install onnxscript",
+    ),
     **dict.fromkeys(
         (".pt", ".pth", ".ckpt", ".pkl"),
         "torch.onnx.export, or torch.save(policy.to_torch(), FILE), which loads with weights_only=False",

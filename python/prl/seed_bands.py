@@ -15,6 +15,7 @@ from prl.records import Record
 
 Curve = tuple[list[float], list[float]]  # positions and returns
 _MOST_POINTS = 200
+_NEARLY_WHOLE = 0.95
 _NAMED_FIRST = ("algorithm", "environment", "preset", "collect", "workers")
 
 
@@ -64,4 +65,7 @@ def draw_seeds(axes: Axes, curves: Sequence[Curve], colour: str, dashes: str) ->
     grid = np.linspace(start, end, _MOST_POINTS)
     low, median, high = np.quantile([np.interp(grid, *curve) for curve in curves], (0.25, 0.5, 0.75), axis=0)
     axes.fill_between(grid, low, high, color=colour, alpha=0.15, linewidth=0)
-    return axes.plot(grid, median, dashes, color=colour)[0], f"median and quartiles of {len(curves)} seeds"
+    shown = f"median and quartiles of {len(curves)} seeds"
+    if end < _NEARLY_WHOLE * max(at[-1] for at, _ in curves):
+        shown += ", until the first ends"
+    return axes.plot(grid, median, dashes, color=colour)[0], shown

@@ -16,6 +16,7 @@ from prl.errors import MEASURE_OWN_TRAINER, Error
 from prl.options import given, name_of, without
 from prl.sb3_keywords import ALGORITHMS, KEYWORDS, announced, keywords_of, translated
 
+_NAMING = "name the factory after its entry, such as CartPole for CartPole-v1, or give a file with that entry alone"
 _VARIANTS = {
     "ppo_lstm": "ppo",
     "recurrent_ppo": "ppo",
@@ -92,12 +93,11 @@ def _entry(path: Path, environment: str) -> dict[Any, Any]:
     for key in [*wanted, "atari" if atari else "default"]:
         if isinstance(entries.get(key), dict):
             print(f"{path}: using the entry {key}", file=sys.stderr)
+            if key == "default" and environment.startswith("py:") and len(entries) > 1:
+                print(f"{path}: for another entry, {_NAMING}", file=sys.stderr)
             return dict(entries[key])
     if environment.startswith("py:"):
-        raise Error(
-            f"it has no entry for {environment}, and no default: name the factory after its entry, such as CartPole "
-            "for CartPole-v1, or give a file with that entry alone"
-        )
+        raise Error(f"it has no entry for {environment}, and no default: {_NAMING}")
     raise Error(f"it has no entry for {environment}, and no {'atari' if atari else 'default'}: give --env, or add one")
 
 

@@ -75,6 +75,11 @@ const EnvironmentEntry& known_environment(const std::string& name) {
                                 "give a name from prl list, ALE/GAME-v5, gym:ID or py:FILE_OR_MODULE:CALLABLE");
   if (name.find("-v") != std::string::npos) hint += fmt::format(" (for Gymnasium's, give --env gym:{})", name);
   if (name.find(".py:") != std::string::npos) hint = fmt::format("for a Python file, give --env py:{}", name);
+  for (const char* atari_variant : {"NoFrameskip-v", "Deterministic-v"}) {
+    const std::size_t game_end = name.find(atari_variant);
+    if (game_end == std::string::npos) continue;
+    hint = fmt::format("give --env ALE/{}-v5, which has the usual Atari wrappers", name.substr(0, game_end));
+  }
   throw UsageError(fmt::format("--env '{}' is unknown: {}", name, hint));
 }
 

@@ -62,3 +62,7 @@ def test_an_export_never_bears_the_name_of_another_format(tmp_path, name):
     train(tmp_path, "--rounds 1 --save-policy p")
     expect_usage_error(run(["export", "p", "--output", name], tmp_path), "to_torch()")
     assert not (tmp_path / name).exists()
+
+
+def test_an_old_atari_name_is_told_todays(tmp_path):
+    expect_usage_error(run(["train", "--env", "PongNoFrameskip-v4"], tmp_path), "ALE/Pong-v5")
