@@ -113,7 +113,7 @@ def _install(gpu: _Gpu, log: str) -> None:
         print(f"setup: torch for the GPU is not installed, since it needs {_NEEDED_GIGABYTES} GB of free disk")
         return
     if build := _chosen_build():
-        _run_pip([_pinned_torch()], log, f"torch for the GPU from your index {build}, which GPU_TORCH=0 declines")
+        _run_pip([_pinned_torch()], log, f"torch for the GPU (GPU_TORCH=0 declines it) from your index {build}")
         return
     print(f"setup: this machine has a GPU, and torch for CUDA {cuda} fits it and its driver")
     print("setup: to decline it, press Ctrl-C and add GPU_TORCH=0 to the make command", flush=True)

@@ -292,7 +292,8 @@ class Design:
         seconds = training_seconds
         while seconds - self._timing_seconds(self._usable(modes), seconds) < training_seconds:
             seconds *= 1.1
-        return f"Trainings of full length are predicted to fit into {self._budget_option(seconds)}."
+        trainings = "Trainings of full length, with several seeds and the serial run,"
+        return f"{trainings} are predicted to fit into {self._budget_option(seconds)}."
 
     def _training_groups(self, modes: list[Mode], timing_seconds: float) -> list[Group]:
         if self._probe.episode_seconds is None:
@@ -316,6 +317,8 @@ class Design:
                 f"The budget has room for whole trainings only with {trainings.modes[0].label}. "
                 "Their learning curve over steps is also that of every mode with bitwise the same weights."
             )
+            if trainings.seeds == 1:
+                self.left_out.append("That curve is from a single seed.")
         elif cut := [mode for mode in wanted if mode not in trainings.modes]:
             labels = ", ".join(mode.label for mode in cut)
             self.left_out.append(f"The budget has no room for whole trainings in these modes: {labels}.")

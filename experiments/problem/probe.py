@@ -158,7 +158,7 @@ def probe(build: Build, options: Options, cores: int, budget: Budget, spare_seco
         timed_options["steps-per-round"] = shorter["configuration"]["steps_per_round"]
         notes.append(
             f"Because the steps are slow, the timings have rounds of {timed_options['steps-per-round']:,} steps. "
-            f"--steps-per-round {whole_steps} times rounds of the full length."
+            f"To time whole rounds, add --steps-per-round {whole_steps}."
         )
     problem = Problem(build.program, tuple(words_of(timed_options)))
     before = budget.used()

@@ -122,8 +122,6 @@ def recommendation(group: Group, lead: str) -> list[Block]:
     else:
         text = f"{lead}By the time to the target, use **{titles([best])}**."
         text += f" Its median was {number(_held_seconds(best))} s of training."
-    if best is not baseline:
-        text = " ".join([text, *provisional_sentences(race.speedup.n)])
     if reversal := _reversal(group, best, by_steps):
         if best.is_partly_reported:
             return [Recommendation(f"{refusal} {reversal}.")]
@@ -136,6 +134,8 @@ def recommendation(group: Group, lead: str) -> list[Block]:
         text += " Returns of another kind are not ranked against its own."
     if crowded := [cell for cell in group.measured if cell.oversubscribed]:
         text += f" There were too few cores to judge {titles(crowded)}."
+    if best is not baseline:
+        text = " ".join([text, *provisional_sentences(race.speedup.n)])
     return [Recommendation(text), *_command(group, best)]
 
 
