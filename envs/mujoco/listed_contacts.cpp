@@ -30,8 +30,11 @@ bool is_tested(std::string_view file) {
 
 // MuJoCo ignores two geoms whose masks do not match, which are welded together, or which meet at a joint.
 bool may_touch(const mjModel& model, int first, int second) {
-  const bool masks_match = (model.geom_contype[first] & model.geom_conaffinity[second]) != 0 ||
-                           (model.geom_contype[second] & model.geom_conaffinity[first]) != 0;
+  const auto accepts = [&model](int geom, int other) {
+    return (static_cast<unsigned>(model.geom_conaffinity[geom]) & static_cast<unsigned>(model.geom_contype[other])) !=
+           0;
+  };
+  const bool masks_match = accepts(first, second) || accepts(second, first);
   const int first_body = model.body_weldid[model.geom_bodyid[first]];
   const int second_body = model.body_weldid[model.geom_bodyid[second]];
   if (!masks_match || first_body == second_body) return false;
@@ -84,6 +87,7 @@ void omit_unused_work(mjSpec& spec) {
       if (api.delete_element(&spec, element) != 0) break;
     }
   }
+  // NOLINTNEXTLINE(bugprone-signed-bitwise): MuJoCo's flags are signed.
   spec.option.disableflags |= mjDSBL_ISLAND | mjDSBL_SENSOR;
 }
 
