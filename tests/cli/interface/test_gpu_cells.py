@@ -36,6 +36,7 @@ def test_it_trains_with_the_learner_that_it_names_or_is_left_out(tmp_path, build
     _, *words = cell.arguments(study.amounts_of(load_profile("smoke")) | {"workers": 2}, 1, StepCosts())
     options = dict(zip(words[::2], words[1::2], strict=True))
     options.pop("--steps", None)
+    options.pop("--stop-after", None)
     options |= SIZES | {"--record": "run.json"}
     options["--batch" if cell.option("algorithm") == "sac" else "--minibatch"] = "64"
     outcome = run(["train", *(word for pair in options.items() for word in pair)], tmp_path, program=build.program)
