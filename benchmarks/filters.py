@@ -54,7 +54,7 @@ def _with_most_workers(names: Iterable[str]) -> set[str]:
 
 
 def names_in_picture(names: Sequence[str], picture: str) -> set[str]:
-    """Those of the short names that one of PICTURES shows."""
+    """The short names that one of PICTURES shows."""
     shown = set(filter(re.compile(PICTURES[picture]).search, names))
     if picture == "five-modes":
         shown |= _with_most_workers(names)

@@ -248,7 +248,7 @@ def fit_exact_training(probe: Probe, modes: list[Mode], seconds: float) -> Train
     exact = [mode for mode in modes if mode.form == SYNCHRONOUS]
     if not exact or probe.workload.collect_seconds <= probe.workload.learn_seconds:
         return None
-    # These runs come last, so they leave room for timings that take longer than guessed.
+    # The trainings come last, so they leave room for timings that take longer than guessed.
     with_room = fit_trainings(probe, exact, seconds / 2, with_serial=False)
     return with_room or fit_trainings(probe, exact, seconds, with_serial=False)
 

@@ -42,7 +42,7 @@ class Launch:
         return sum(seconds for _, seconds in self.program.spans)
 
     def status(self) -> str:
-        """Its seconds so far, and the steps and the return that it last reported."""
+        """The run's seconds so far, and the steps and the return that it last reported."""
         text = f"{self.seconds:6.1f} s"
         if self.failure:
             return f"{text}  failed"

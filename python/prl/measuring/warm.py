@@ -107,7 +107,7 @@ class WarmProgram(ExitStack):
         return json.loads(line)
 
     def errors(self) -> str:
-        """Its standard error so far. Read it only between turns, since the program shares the file's position."""
+        """The program's stderr so far. Read it only between turns, since the program shares the file's position."""
         assert self._child
         return self._child.errors()
 
