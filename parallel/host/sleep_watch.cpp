@@ -13,6 +13,8 @@ namespace {
 constexpr double kPauseSeconds = 0.25;
 // A shorter sleep may be an accident, such as a move to another core.
 constexpr double kLeastSleepingSeconds = 0.02;
+// A virtual machine's host can stretch one accident to any length, whereas steps that block sleep again and again.
+constexpr long kLeastSleeps = 8;
 // The gap between these shares of the time keeps the verdict from changing back and forth.
 constexpr double kShareThatBeginsBlocking = 0.3;
 constexpr double kShareThatEndsBlocking = 0.1;
@@ -38,15 +40,17 @@ void SleepWatch::add(const ThreadClocks& before, const ThreadClocks& after) {
   const double running = after.running - before.running;
   const double waiting = after.waiting - before.waiting;
   running_seconds_ += running;
+  sleeps_ += after.sleeps - before.sleeps;
   // A virtual machine's host may take time from a thread that has never slept.
   if (after.sleeps > before.sleeps) sleeping_seconds_ += after.wall - before.wall - running - waiting;
 
   const double least_share = blocks_ ? kShareThatEndsBlocking : kShareThatBeginsBlocking;
   const bool sleeps = sleeping_seconds_ > least_share * (sleeping_seconds_ + running_seconds_);
-  if (sleeps && sleeping_seconds_ < kLeastSleepingSeconds) return;
+  if (sleeps && (sleeping_seconds_ < kLeastSleepingSeconds || sleeps_ < kLeastSleeps)) return;
   blocks_ = sleeps;
   running_seconds_ = 0.0;
   sleeping_seconds_ = 0.0;
+  sleeps_ = 0;
   due_ = after.wall + kPauseSeconds;
 }
 

@@ -28,6 +28,7 @@ class SleepWatch {
   double due_ = 0.0;
   double running_seconds_ = 0.0;
   double sleeping_seconds_ = 0.0;
+  long sleeps_ = 0;
   bool blocks_ = false;
 };
 

@@ -42,3 +42,13 @@ TEST_CASE("work blocks if its thread sleeps, and not if it only loses its core")
   repeat_work(watch, clocks, {.wall = 1e-3, .running = 1e-3});
   CHECK_FALSE(watch.blocks());
 }
+
+TEST_CASE("a rare sleep is no blocking, even if the host takes half of the time") {
+  SleepWatch watch;
+  ThreadClocks clocks;
+  for (int accident = 0; accident < 20; ++accident) {
+    repeat_work(watch, clocks, {.wall = 0.5, .running = 0.25, .sleeps = 1});
+    CHECK_FALSE(watch.blocks());
+    repeat_work(watch, clocks, {.wall = 2.0, .running = 1.0});
+  }
+}
