@@ -106,7 +106,9 @@ class Batch:
         shared = SharedBatch(descriptor, len(self._environments), self._found.row_size, size, len(self._info_keys))
         self._writers = [fields.writer(row) for fields, row in zip(self._fields, shared.observations)]
         space, size = self._environments[0].observation_space, self._found.fields.size
-        plain = type(space) is Box and space.shape == (size,) and space.dtype == "float32"
+        is_vector = type(space) is Box and space.shape == (size,)
+        plain = is_vector and space.dtype == "float32"
+        self._has_float64_vectors = is_vector and space.dtype == "float64"
         self._rows: list[Any] = [row[:size].data if plain else None for row in shared.observations]
         self._mask_rows = list(shared.observations[:, self._found.fields.size :])
         self._whole_rows = [row.data for row in shared.observations]
@@ -123,7 +125,8 @@ class Batch:
         # The library keeps neither the lengths nor the infos of episodes, so it resets only if those are not needed.
         take_reset = None if self._time_limit or self._info_keys else self._begin
         # The library seeds no environment, and it copies nothing but plain vectors.
-        suits_library = min(shared.commands) >= STEP and all(self._rows) and self._found.masks is None
+        has_vectors = self._has_float64_vectors or all(self._rows)
+        suits_library = min(shared.commands) >= STEP and has_vectors and self._found.masks is None
         step_all = self._native_step_all if suits_library else None
         are_choices = bool(self._choices)
         while True:

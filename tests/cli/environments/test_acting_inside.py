@@ -66,14 +66,14 @@ class DoubledReward(tuple):
         return iter((self[0], 2 * self[1], *self[2:]))
 
 class Varying(gymnasium.Env):
-    observation_space = gymnasium.spaces.Box(-1, 1, (2,))
     action_space = gymnasium.spaces.Discrete(3, start=-1)
 
-    def __init__(self, fault=""):
+    def __init__(self, fault="", dtype="float32"):
         self.fault, self.steps = fault, 0
+        self.observation_space = gymnasium.spaces.Box(-1, 1, (2,), dtype)
 
     def observe(self):
-        return self.np_random.uniform(-1, 1, 2).astype(np.float32)
+        return self.np_random.uniform(-1, 1, 2).astype(self.observation_space.dtype)
 
     def reset(self, *, seed=None, options=None):
         super().reset(seed=seed)
@@ -98,7 +98,7 @@ VARYING_RUN = "--env py:varying.py:Varying --action-masks false --envs 4 --steps
 SINGLE_STEPS = {"PRL_ACTING_LIBRARY": ""}
 
 
-@pytest.mark.parametrize("options", ["", "--max-episode-steps 5"])
+@pytest.mark.parametrize("options", ["", "--max-episode-steps 5", "--env-arg dtype=float64"])
 @pytest.mark.preloaded("gymnasium")
 def test_the_library_stores_results_of_every_form_as_python_does(tmp_path, options):
     (tmp_path / "varying.py").write_text(VARYING)
