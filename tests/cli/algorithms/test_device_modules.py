@@ -69,6 +69,21 @@ def test_a_module_learns_on_the_chosen_gpu_what_it_learns_on_the_cpu(tmp_path, p
     assert not record["module"]["exact"] and faults_of(record, "train") == []
 
 
+def test_dqn_uploads_a_module_s_weights_once_an_update(tmp_path, python):
+    program = without_libtorch(tmp_path / "build")
+    options = f"--algorithm dqn --env CartPole-v1 --network {NETWORKS}:mlp --network-arg action_values=true"
+    words = f"train {options} {SMALL} --batch 8 --learning-starts 0 --final-episodes 0 --python {python}".split()
+    for device in ("cpu", "cuda"):
+        outcome = run([*words, "--device", device, "--save-policy", device], tmp_path, program=program)
+        assert outcome.status == 0, outcome.errors
+    record = read_json(tmp_path / "run.json")
+    count, updates = record["module"]["parameters"], record["counts"]["updates"]
+    assert weights(tmp_path, "cuda", count) == pytest.approx(weights(tmp_path, "cpu", count), abs=1e-4)
+    uploads = [copy.size for copy in logged_copies(tmp_path / "log") if copy.direction != "to-host"]
+    # A few uploads belong to the start.
+    assert updates <= uploads.count(4 * count) < 1.5 * updates
+
+
 @pytest.mark.preloaded("torch")
 def test_an_interpreter_whose_torch_has_no_gpu_says_so(tmp_path):
     torch_folder()

@@ -21,6 +21,7 @@ from prl.env_host.network.outputs import Match, Outputs
 from prl.env_host.network.probe import Probe
 from prl.env_host.network.spaces import Header
 from prl.env_host.network.state import State
+from prl.env_host.network.weight_cache import WeightCache
 
 _LINE_BYTES = 64
 # The words of ModuleRequest.
@@ -59,6 +60,9 @@ class Passes:
         self.parameters = self._shared_parameters.to(self._device)
         self._gradient = self._shared_gradient.to(self._device)
         state.bind(self.parameters, self._gradient)
+        self._cache: WeightCache | None = None
+        if self._on_device and header["action_values"]:
+            self._cache = WeightCache(self._shared_parameters, self._device)
         self._blocks: dict[tuple[int, int], list[tuple[Reader, Outputs]]] = {}
         self._kept: tuple[Match, ...] = ()
         self._has_warned = False
@@ -90,7 +94,8 @@ class Passes:
         words[_COMPUTING] = 1
         if self._on_device and words[_NEW_PARAMETERS]:
             began = perf_counter()
-            self.parameters.copy_(self._shared_parameters)
+            weights = self._cache.on_device(self._shared_parameters) if self._cache else self._shared_parameters
+            self.parameters.copy_(weights)
             self._times[_WEIGHT_SECONDS] = perf_counter() - began
         key = (words[_ROWS], words[_BLOCK])
         blocks = self._blocks.get(key)
