@@ -203,7 +203,7 @@ class Execution:
         if time.monotonic() >= self.deadline and not self._taken:
             self.first_pass_was_cut = True
         if seconds >= _LOAD_AT_LEAST_SECONDS and not any(launch.failure for launch in launches):
-            seen["other_load"] = round(min(1.0, watch.load().others), 3)
+            seen["other_load"] = round(watch.load().lost, 3)
             self._warn_if_busy(seen["other_load"], progress)
         if before.round_trip_seconds:
             seen["cores"] = self._cores.document(before, self._cores.look(), 0)
@@ -358,7 +358,7 @@ class Execution:
             # Another program may leave processes that nobody waits for, whose CPU time would count as that of others.
             may_leave_processes = run.program and run.record_kind != COMMAND
             if not (reason or run.hosts or may_leave_processes) and seen["wall_seconds"] >= _LOAD_AT_LEAST_SECONDS:
-                seen["other_load"] = round(min(1.0, watch.load().others), 3)
+                seen["other_load"] = round(watch.load().lost, 3)
                 self._warn_if_busy(seen["other_load"], progress)
         if before.round_trip_seconds:
             seen["cores"] = self._cores.document(before, self._cores.look(), 0)
@@ -371,7 +371,7 @@ class Execution:
             self._warned_of_load = True
             progress.close()
             least = f"{100 * min(high_loads):.0f} %"
-            warn(f"other processes took at least {least} of the cores, so timings are unreliable")
+            warn(f"other processes or virtual machines took at least {least} of the cores, so timings are unreliable")
 
     @staticmethod
     def _timeout(run: Run) -> float:

@@ -22,7 +22,7 @@ import numpy as np
 OTHERS_LIMIT = 0.05
 STEAL_LIMIT = 0.02
 SPEED_LIMIT = 0.1
-RUN_LIMIT = 0.2  # of `others` during a single run, which is too short to resolve OTHERS_LIMIT
+RUN_LIMIT = 0.2  # of `lost` during a single run, which is too short to resolve OTHERS_LIMIT
 
 
 @dataclass(frozen=True)
@@ -37,6 +37,11 @@ class Load:
     @property
     def busy(self) -> bool:
         return self.others > OTHERS_LIMIT or self.steal > STEAL_LIMIT
+
+    @property
+    def lost(self) -> float:
+        """The share that other processes took, on this system or on the host of a virtual machine."""
+        return min(1.0, self.others + self.steal)
 
     def text(self) -> str:
         state = "busy" if self.busy else "quiet"

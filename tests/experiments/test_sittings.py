@@ -97,6 +97,12 @@ def test_the_load_is_stored_and_a_busy_machine_is_named(call, monkeypatch, capsy
     assert ("warning" in capsys.readouterr().err) == bool(share)
 
 
+def test_stolen_time_counts_as_load(call, monkeypatch, capsys):
+    monkeypatch.setattr(execution.LoadWatch, "load", lambda _: machine_load.Load(0.01, 0.45, 0.0, 2))
+    assert call(STUDY)[1][0][0]["other_load"] == 0.46
+    assert "warning" in capsys.readouterr().err
+
+
 def test_one_disturbed_run_is_stored_without_a_warning(call, monkeypatch, capsys):
     shares = iter([0.6])
     monkeypatch.setattr(execution.LoadWatch, "load", lambda _: machine_load.Load(next(shares, 0.0), 0.0, 0.0, 2))

@@ -232,8 +232,8 @@ def load_warning(records: RecordSet, cells: Iterable[str]) -> str:
     if not busy or 4 * busy < len(loads):
         return ""
     return (
-        f"The machine was busy: other processes took over {percent(RUN_LIMIT)} of its CPU time in at least a quarter "
-        "of the runs. Times and speedups may differ on an idle machine."
+        f"The machine was busy: other processes or virtual machines took over {percent(RUN_LIMIT)} of its CPU time "
+        "in at least a quarter of the runs. Times and speedups may differ on an idle machine."
     )
 
 
