@@ -46,6 +46,13 @@ _VARIANTS = _COMMON_VARIANTS | {
     "experience": "experience server",
     "gradients": "gradient server",
 }
+# The column, a part of the row's name, and the variant in which the algorithm has that mode.
+_MISSING_CELLS = (
+    ("gpu", ", agents/", "cheap steps"),
+    ("gpu", ", rollouts", "agents"),
+    ("auto", ", agents", "rollouts"),
+    ("auto", ", model", "rollouts"),
+)
 _SPELLINGS = {"vtrace": "V-trace", "q-learning": "Q-learning"}
 
 
@@ -194,9 +201,9 @@ def matrix_figure(matrix: Matrix, origin: str = "") -> bytes:
 
 
 def _explain_missing_cells(axes: Axes, panel: Matrix) -> None:
-    """A GPU's kernel cannot add CPU time to an agent's step, and auto always learns a table from rollouts."""
+    """A GPU learns a table without rollouts or added CPU time, and auto always learns a table from rollouts."""
     for line, row in enumerate(panel):
-        for place, part, text in (("gpu", ", agents/", "cheap steps"), ("auto", ", agents", "rollouts")):
+        for place, part, text in _MISSING_CELLS:
             if part in row:
                 column = list(_PLACES).index(place)
                 axes.text(column, line, f"only with\n{text}", ha="center", va="center", fontsize=7, color=GREY)

@@ -23,7 +23,7 @@ def _configuration(records: RecordSet, cell: str) -> Record:
 
 
 def _label(grid: Grid, mode: str) -> str:
-    applies = {"stale": mode in _STALE_MODES, "o": grid.is_oversubscribed(mode)}
+    applies = {"stale": mode in _STALE_MODES, "oversubscribed": grid.is_oversubscribed(mode)}
     marks = ", ".join(mark for mark in applies if applies[mark])
     return f"{grid.name(mode)} ({marks})" if marks else grid.name(mode)
 
@@ -109,9 +109,9 @@ def _has_smaller_batches(records: RecordSet, speedup: Measured) -> bool:
 def _marks(grid: Grid, records: RecordSet) -> list[Block]:
     sentences = []
     if any(map(grid.is_oversubscribed, grid.speedups)):
-        sentences.append("(o) The mode has more busy threads than there are cores.")
+        sentences.append("An oversubscribed mode has more busy threads than there are cores.")
     if _STALE_MODES & grid.speedups.keys():
-        sentences.append("(stale) The workers act with older weights, so a training may need more steps.")
+        sentences.append("In a stale mode, the workers act with older weights, so a training may need more steps.")
     if GPU in grid.speedups:
         sentences.append("In the GPU's row, threads collect on the CPU and the learner is on the GPU.")
     if any(_has_smaller_batches(records, speedup) for speedup in grid.speedups.get("asynchronous", {}).values()):

@@ -13,7 +13,7 @@ from collections.abc import Container
 from prl.records import Record
 
 # Critical batch sizes in steps per round, by algorithm and task, from the study `learning_at_scale` under this rule.
-# The learning rate was tuned for each batch. docs/adding-workers.md has their intervals.
+# The learning rate was tuned for each batch. That study's report has their intervals.
 CRITICAL_BATCHES = {
     "ppo": {"Pendulum-v1": 10900, "CartPole-v1": 2600, "InvertedPendulum-v5": 1050},
     "dqn": {"CartPole-v1": 460},

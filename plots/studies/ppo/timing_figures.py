@@ -20,7 +20,7 @@ from plots.tables.host_column import hosts_suffix
 
 TITLES = {"as_is": "native cost", "busy": "emulated CPU-bound steps", "wait": "emulated blocking steps"}
 _CAPTION = (
-    "Bars are 95 % intervals on a logarithmic scale. Only workers with blocking steps share cores. "
+    "Bars are 95 % intervals on a logarithmic scale. More workers than cores are shown only where steps block. "
     "Points are shifted slightly sideways."
 )
 _PHASES = ("collect", "learn", "wait", "transfer")
