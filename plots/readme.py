@@ -1,7 +1,7 @@
 """Writes the stored results into README.md and the manual.
 
 It fills the parts between comments (plots/pages/parts.py), refreshes the figures that sentences quote
-(plots/pages/quoted_figures.py), and draws the README's figure from the stored run of the stopwatch.
+(plots/pages/quoted_figures.py), and draws the findings' figure from the stored run of the stopwatch.
 """
 
 from __future__ import annotations
@@ -33,6 +33,7 @@ README = ROOT / "README.md"
 _FIGURE = ROOT / "docs/stopwatch.svg"
 REFERENCE = freeze.REFERENCE
 _STOPWATCH = ROOT / "results/reference/stopwatch"
+_ZOO = ROOT / "results/reference/zoo"
 BENCH_SAMPLES = REFERENCE.with_name("bench-amd-epyc-avx2-2-cores")
 COMPARE_SAMPLES = REFERENCE.with_name("compare-intel-xeon-avx-512-2-cores")
 _ADVICE = BENCH_SAMPLES / "advice-example.json"
@@ -62,13 +63,13 @@ def sample_parts() -> dict[str, str]:
 
 
 def document_parts(reference: Material) -> dict[str, str]:
-    """The source documents' tables, with fewer columns than the report gives them."""
-    parts = {}
+    """The source documents' verdicts and tables. The report has more columns, and each table's limit."""
+    parts = {"text: tally": part_text(Paragraph(tally_text(reference)))}
     for answered in answered_tables(reference):
         table = front_page.document_table(answered.with_fit(answered.table))
         blocks: list[Block] = [table]
         if answered.finding:
-            blocks = [Paragraph(answered.finding), table, Paragraph(answered.limit)]
+            blocks.append(Paragraph(answered.finding))
         parts[f"short: {table.id}"] = part_text(*blocks)
     return parts
 
@@ -94,10 +95,11 @@ def manual_pages() -> dict[Path, str]:
 
 
 def published_files(reference: Material, amendments: Amendments) -> dict[Path, str]:
-    """The README, its figure and the manual's pages, as the stored results give them. Raises ValueError."""
+    """The README, the manual's pages and the findings' figure, as the stored results give them. Raises ValueError."""
     stored = {
         "docs/other-libraries.md": manual.library_speedups(COMPARE_SAMPLES),
         str(REFERENCE.relative_to(ROOT)): reference.estimates,
+        str(_ZOO.relative_to(ROOT)): front_page.zoo_figures(_ZOO),
     }
     tally = part_text(Paragraph(tally_text(reference)), tally_table(reference.claims, amendments))
     stopwatch = gather(_STOPWATCH / "records")

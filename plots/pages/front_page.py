@@ -1,4 +1,4 @@
-"""The README's output, picture and tables, which are excerpts of the stored results."""
+"""The excerpts of the stored results that the README and the findings show."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from pathlib import Path
 
 from experiments.planning.quick import STOPWATCH_STUDY
 from experiments.running.digest_check import check_digests
+from plots.estimates.measured import Measured
 from plots.figures.canvas import open_canvas
 from plots.figures.drawing import GREY, mode_colour
 from plots.pages import manual, quick
@@ -18,6 +19,7 @@ from plots.pages.stopwatch import timed_trainings
 from plots.records import load_records
 from plots.records.archive import unpacked
 from plots.render.blocks import Figure, Table
+from plots.studies.zoo import gaps_to_published
 from plots.verdicts.material import Material, gather
 
 _KNOWN_LIBRARIES = ("Stable-Baselines3", "CleanRL")
@@ -74,6 +76,15 @@ def study_findings(stored: Path) -> str:
     run = gather(stored / "records")
     (study,) = run.studies
     return " ".join(findings(study.outline, study.name, run.estimates)) if study.outline else ""
+
+
+def zoo_figures(stored: Path) -> list[Measured]:
+    """The figures of the study `zoo` that a sentence may quote."""
+    run = gather(stored / "records")
+    (study,) = run.studies
+    gaps = [gap.value for _, gap in gaps_to_published(study, run.records)]
+    figures = {"comparisons": len(gaps), "largest shortfall": -min(gaps) / 100}
+    return [Measured(value, value, value, len(gaps), id=name) for name, value in figures.items()]
 
 
 def document_table(table: Table) -> Table:

@@ -40,7 +40,7 @@ def recommendation(records: RecordSet, ranking: Ranking, labels: Mapping[str, st
             text += " " + ahead_sentence(f"**{labels[ranking.ahead]}**")
         return _with_tied(text, tied)
     row = ranking.rows[ranking.winner]
-    text = f"{lead}Several modes tie for the fastest. The simplest of them is" if tied else f"{lead}The fastest mode is"
+    text = f"{lead}Several modes share the lead, and the simplest is" if tied else f"{lead}The fastest mode is"
     speedup = row.speedup if row.by_speed else row.to_target
     text += f" **{labels[ranking.winner]}**, {with_interval(speedup)} times as fast as the serial run"
     if speedup.basis == "projected":

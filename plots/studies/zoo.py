@@ -23,14 +23,22 @@ def rows(rules: Rules, parameters: Values) -> Iterator[Values]:
         yield dict(cell.options) | {"name": name, "zoo": parameters["published"].get(name, NOTHING)}
 
 
-def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block]:
-    """A published return that is text comes from another version of the environment, and is not compared."""
+def gaps_to_published(study: Study, records: RecordSet) -> list[tuple[str, Estimate]]:
+    """Each median return's difference from the published one, in per cent.
+
+    A published return that is text comes from another version of the environment, and is not compared.
+    """
     gaps = []
     for name, theirs in study.experiment("zoo.returns").parameters["published"].items():
         median = Estimates(records).of("zoo.final_return", f"zoo.returns-{name}")
         if median and isinstance(theirs, int | float):
             gap = Estimate(median.value - theirs, median.low - theirs, median.high - theirs, median.n)
             gaps.append((name, gap.scaled(100 / abs(theirs))))
+    return gaps
+
+
+def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block]:
+    gaps = gaps_to_published(study, records)
     if not gaps:
         return []
     reached = sum(gap.value >= 0 for _, gap in gaps)
