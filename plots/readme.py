@@ -99,7 +99,7 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
     stored = {
         "docs/other-libraries.md": manual.library_speedups(COMPARE_SAMPLES),
         str(REFERENCE.relative_to(ROOT)): reference.estimates,
-        str(_ZOO.relative_to(ROOT)): front_page.zoo_figures(_ZOO),
+        str(_ZOO.relative_to(ROOT)): front_page.quotable_figures(_ZOO),
     }
     tally = part_text(Paragraph(tally_text(reference)), tally_table(reference.claims, amendments))
     stopwatch = gather(_STOPWATCH / "records")

@@ -19,7 +19,7 @@ from plots.pages.stopwatch import timed_trainings
 from plots.records import load_records
 from plots.records.archive import unpacked
 from plots.render.blocks import Figure, Table
-from plots.studies.zoo import gaps_to_published
+from plots.studies import own_function
 from plots.verdicts.material import Material, gather
 
 _KNOWN_LIBRARIES = ("Stable-Baselines3", "CleanRL")
@@ -78,13 +78,11 @@ def study_findings(stored: Path) -> str:
     return " ".join(findings(study.outline, study.name, run.estimates)) if study.outline else ""
 
 
-def zoo_figures(stored: Path) -> list[Measured]:
-    """The figures of the study `zoo` that a sentence may quote."""
+def quotable_figures(stored: Path) -> list[Measured]:
+    """The figures that sum up a study that is stored by itself."""
     run = gather(stored / "records")
     (study,) = run.studies
-    gaps = [gap.value for _, gap in gaps_to_published(study, run.records)]
-    figures = {"comparisons": len(gaps), "largest shortfall": -min(gaps) / 100}
-    return [Measured(value, value, value, len(gaps), id=name) for name, value in figures.items()]
+    return list(own_function(study, "quotable_figures")(study, run.records))
 
 
 def document_table(table: Table) -> Table:

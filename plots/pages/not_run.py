@@ -11,7 +11,7 @@ from plots.render.blocks import Block, Details, FilesOnly, Heading, Paragraph, R
 from plots.render.formats import NOTHING
 
 _NOT_RUN = re.compile(r"(?:0, )?not run(?:[:,] (?P<reason>.*))?", re.DOTALL)
-_OMITTED = "Rows that this profile does not run are omitted. The full profile runs them, and the CSV files list them."
+_OMITTED = "The full profile runs further rows, which the CSV files list."
 _TOO_FEW_CORES = re.compile(r"\d+ workers that .* on \d+ cores?")
 
 

@@ -93,7 +93,7 @@ def verdict_table(material: Material, claims: Sequence[Judged]) -> Table:
         measured = [(row.where, row.what.split("; ")[0], row.figure, str(row.n)) for row in deciding_evidence(claim)]
         for cells in measured or [(NOTHING, NOTHING, NOTHING, NOTHING)]:
             rows.append(Row((link, *cells, verdict_cell(claim.verdict), reason_cell(claim))))
-    title = "The documents' claims, each with one of the measurements that decide it"
+    title = "The documents' claims, each with one deciding measurement"
     columns = ("claim", "setting", "quantity", "measured", "n", "verdict", "reason")
     return Table("verdicts", title, columns, tuple(rows), frozenset({3, 4}), frozenset({3}))
 

@@ -5,6 +5,7 @@ A module may define these functions. The rest of plots/ knows a study only throu
     judge(study, documents, records)             the verdicts on its claims
     special_blocks(study, documents, records)    its figures, and the tables that cannot be declared
     derived_estimates(study, records)            estimates for estimates.json that no comparison can express
+    quotable_figures(study, records)             summaries that a sentence of the README may quote
     blocks(study, documents, records, stated)    a whole section, if its file has no [page]
 
 `stated` renders what an experiment said before its runs. These add to the report's other pages:

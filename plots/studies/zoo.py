@@ -9,6 +9,7 @@ from experiments.planning.study import Study
 from experiments.planning.table import Values
 from plots.estimates.declared import built_in_studies
 from plots.estimates.estimates import Estimates
+from plots.estimates.measured import Measured
 from plots.figures.interval_figure import interval_figure
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Block
@@ -23,7 +24,7 @@ def rows(rules: Rules, parameters: Values) -> Iterator[Values]:
         yield dict(cell.options) | {"name": name, "zoo": parameters["published"].get(name, NOTHING)}
 
 
-def gaps_to_published(study: Study, records: RecordSet) -> list[tuple[str, Estimate]]:
+def _gaps_to_published(study: Study, records: RecordSet) -> list[tuple[str, Estimate]]:
     """Each median return's difference from the published one, in per cent.
 
     A published return that is text comes from another version of the environment, and is not compared.
@@ -37,8 +38,14 @@ def gaps_to_published(study: Study, records: RecordSet) -> list[tuple[str, Estim
     return gaps
 
 
+def quotable_figures(study: Study, records: RecordSet) -> list[Measured]:
+    gaps = [gap.value for _, gap in _gaps_to_published(study, records)]
+    figures = {"comparisons": len(gaps), "largest shortfall": -min(gaps) / 100}
+    return [Measured(value, value, value, len(gaps), id=name) for name, value in figures.items()]
+
+
 def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block]:
-    gaps = gaps_to_published(study, records)
+    gaps = _gaps_to_published(study, records)
     if not gaps:
         return []
     reached = sum(gap.value >= 0 for _, gap in gaps)
