@@ -47,7 +47,7 @@ _PARTS = {
     "learning": "the convergence table",
 }
 _METHOD = (
-    "All modes were timed in turns with a serial run. Square brackets hold 95 % intervals, unless they are marked as "
+    "Each timed mode took turns with a serial run. Square brackets hold 95 % intervals, unless they are marked as "
     "less certain for lack of timings. The manual's page `docs/measuring.md` explains the method."
 )
 _OTHER_SETTINGS = Paragraph(

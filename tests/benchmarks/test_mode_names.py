@@ -106,7 +106,7 @@ def test_samples_without_rounds_are_refused(tmp_path: Path, content):
 
 def test_the_manual_has_the_pictures_of_the_stored_rounds():
     drawn_files = []
-    for stored in ROOT.glob("results/reference/bench-*/rounds-modes.tar.xz"):
+    for stored in ROOT.glob("results/reference/bench-*/rounds*.tar.xz"):
         remedy = f"run python -m benchmarks.run_all --draw {stored} --output docs"
         for file, picture in run_all.stored_pictures(stored).items():
             assert (ROOT / "docs" / file).read_bytes() == picture, remedy
