@@ -148,7 +148,7 @@ def unlike_rounds(machines: Sequence[RecordSet]) -> list[Paragraph]:
 def grid_table(grid: Grid, name: str, title: str, with_serial: bool = True) -> Table:
     """Returns the table of speedups by mode and task. `with_serial` adds a row with the serial run's steps/s."""
     tasks = list(grid.serial_speeds)
-    serial = Row(("serial, in steps/s", *(whole(speed.value) for speed in grid.serial_speeds.values())))
+    serial = Row(("serial, median steps/s", *(whole(speed.value) for speed in grid.serial_speeds.values())))
     rows = [serial] if with_serial else []
     data = []
     for mode, by_task in grid.speedups.items():

@@ -75,7 +75,7 @@ def _table(grid: Grid, records: RecordSet, has_intervals: bool) -> Table:
 
 def _precision(grid: Grid, records: RecordSet) -> str:
     pairs = min(speedup.n for by_task in grid.speedups.values() for speedup in by_task.values())
-    text = f"Each figure rests on {pairs} or more launches."
+    text = f"Each figure rests on {pairs} or more launches. Serial speeds are geometric means."
     if controls := serial_rows(grid, records, "control").values():
         furthest = max(controls, key=lambda control: abs(control.value - 1))
         text += f" As a control, each serial run raced itself. The ratio furthest from 1 was {with_interval(furthest)}."

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
-from experiments.planning.quick import HEADLINE_GROUP
+from experiments.planning.quick import HEADLINE_GROUP, STOPWATCH_STUDY
 from experiments.running.freshness import RecordError
 from plots.pages.standard.groups import Group
 from plots.pages.standard.whole_runs import ranked_rows, seconds_of
@@ -19,7 +19,8 @@ from plots.render.formats import NOTHING, tenths
 from plots.render.text import literal
 
 THIS_RUN = "this run"
-_COLUMNS = ("machine", "cores", "serial seconds", "best seconds", "speedup", "best mode", "digest", "commit")
+STORED_STOPWATCH = Path(__file__).resolve().parents[2] / "results" / "reference" / STOPWATCH_STUDY
+_COLUMNS = ("machine", "cores", "serial seconds", "best seconds", "speedup", "digest", "best mode", "commit")
 _HASH_LETTERS = 8
 
 
@@ -49,8 +50,8 @@ def _row(name: str, group: Group) -> Row:
         tenths(seconds_of(serial)),
         tenths(seconds_of(best)),
         f"{seconds_of(serial) / seconds_of(best):.2f}",
-        literal(best.label),
         literal(serial.record.get("parameters_digest", NOTHING)[:_HASH_LETTERS]),
+        literal(best.label),
         literal(serial.record["provenance"].get("commit", NOTHING)[:_HASH_LETTERS]),
     )
     return Row(cells, strong=name == THIS_RUN)

@@ -16,8 +16,9 @@ from plots.estimates.export import estimates_document
 from plots.pages.chosen import chosen_studies, page_for_terminal, study_names
 from plots.pages.grid import grid_caveats, grid_of, grid_table, grids_figure, unlike_rounds
 from plots.pages.machine_curves import Machine, Workload, folder_names, workloads_of
-from plots.pages.machine_ranking import headline_of, ranking_table
+from plots.pages.machine_ranking import STORED_STOPWATCH, headline_of, ranking_table, stored_headlines
 from plots.pages.machines_figure import machines_figure
+from plots.pages.screen import QUICK_WIDTH
 from plots.pages.stale import stale_text
 from plots.pages.standard.curves import scaling_curves
 from plots.pages.standard.groups import load_warning
@@ -30,6 +31,7 @@ from plots.records.lazy_record import read_lazily
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.files import figure_and_table_files, footnoted_page_files, write_files
 from plots.render.formats import NOTHING, percent, whole, with_interval
+from plots.render.terminal import blocks_for_terminal
 from plots.render.text import literal, plain
 from prl.records import void_timings
 
@@ -117,9 +119,26 @@ def _headline_blocks(machines: Sequence[Machine]) -> list[Block]:
     headlines = {machine.name: group for machine in machines if (group := headline_of(machine.records))}
     if not headlines:
         return []
-    lacking = [literal(machine.name) for machine in machines if machine.name not in headlines]
-    notes = [Paragraph(f"{name} did not time the whole training of the first table.") for name in lacking]
-    return [*notes, ranking_table(headlines.items())]
+    lacking = [machine for machine in machines if machine.name not in headlines]
+    notes = [f"{machine.name} did not time the whole training of the first table." for machine in lacking]
+    unranked_cpus = {machine.records.plan["machine"]["cpu"] for machine in lacking}
+    unranked_cpus -= {group.records.plan["machine"]["cpu"] for group in headlines.values()}
+    rows = list(headlines.items())
+    if unranked_cpus:
+        for cpu, stored in stored_headlines([STORED_STOPWATCH], ours=rows[0][1]):
+            if cpu in unranked_cpus:
+                rows.append((cpu, stored))
+                notes.append(f"The row '{cpu}' is another run, from results/reference/{STOPWATCH_STUDY}.")
+    paragraphs = [Paragraph(literal(" ".join(notes)))] if notes else []
+    return [*paragraphs, ranking_table(rows)]
+
+
+def _terminal_text(page: list[Block]) -> str:
+    """A ranking of several machines ends the text, so that the other tables do not scroll it away."""
+    for index, block in enumerate(page):
+        if isinstance(block, Table) and block.id == "headline" and len(block.rows) > 1:
+            return blocks_for_terminal([*page[:index], block.without("commit")], QUICK_WIDTH)
+    return page_for_terminal(page)
 
 
 def _page(machines: Sequence[Machine], workloads: Sequence[Workload], headline: list[Block]) -> list[Block]:
@@ -180,4 +199,4 @@ def write_comparison(folders: Sequence[Path], output: Path, only: Sequence[str],
     for name, document in documents.items():
         (output / f"{_PAGE}/{name}").mkdir(parents=True, exist_ok=True)
         write_json(output / f"{_PAGE}/{name}/estimates.json", document)
-    return f"{page_for_terminal(blocks)}\n\nreport: {output}/{_PAGE}.html, {output}/{_PAGE}.md"
+    return f"{_terminal_text(blocks)}\n\nreport: {output}/{_PAGE}.html, {output}/{_PAGE}.md"

@@ -21,7 +21,7 @@ from plots.pages.grid_amdahl import amdahl_limits, amdahl_table
 from plots.pages.grid_answer import NO_GRID, answer_blocks, grid_appendix
 from plots.pages.grid_losses import grid_loss_blocks
 from plots.pages.headline import answered_tables_of, speedups_first
-from plots.pages.machine_ranking import THIS_RUN, headline_of, ranking_table, stored_headlines
+from plots.pages.machine_ranking import STORED_STOPWATCH, THIS_RUN, headline_of, ranking_table, stored_headlines
 from plots.pages.not_run import without_empty_rows
 from plots.pages.run import failed_check_blocks, failure_blocks
 from plots.pages.scaling_curve import curve_answer, curve_blocks
@@ -39,7 +39,6 @@ from prl.modes import with_usual_spelling
 TITLE = "Parallel reinforcement learning: the quick profile"
 SECOND_TITLE = "The quick profile: more modes, tasks and tables"
 REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "intel-xeon-avx-512-2-cores.tar.xz"
-_STORED_STOPWATCH = REFERENCE.parents[1] / "reference" / STOPWATCH_STUDY
 _STUDIES = (TABLES_STUDY, GRID_STUDY, STOPWATCH_STUDY)
 _PARTS = {
     "wait": "the PPO document's timings",
@@ -63,10 +62,10 @@ _GRID = (
 )
 # The title of each table, and the column that is shown for the reference machine too.
 _PPO_TABLES = {
+    "scaling": ("Scaling of distributed PPO on MPI ranks, with emulated steps", "speedup, prl"),
     "speedup": ("Training speed of PPO on Pendulum-v1, with emulated steps", "speedup, prl"),
     "convergence": ("Convergence of PPO on Pendulum-v1: five evaluations in a row must reach the return", ""),
     "communication": ("Communication in a round of distributed PPO on 8 ranks, with emulated steps", "ms, prl"),
-    "scaling": ("Scaling of distributed PPO on MPI ranks, with emulated steps", "speedup, prl"),
 }
 
 
@@ -241,7 +240,7 @@ def _machines_blocks(records: RecordSet) -> list[Block]:
     ours = headline_of(records)
     if ours is None:
         return []
-    stored = stored_headlines([*sorted(REFERENCE.parent.glob("*.tar.xz")), _STORED_STOPWATCH], ours)
+    stored = stored_headlines([*sorted(REFERENCE.parent.glob("*.tar.xz")), STORED_STOPWATCH], ours)
     return [Heading(2, "Other machines"), ranking_table([(THIS_RUN, ours), *stored])]
 
 
@@ -315,7 +314,7 @@ def two_pages(material: Material, results: _Results, check: DigestCheck) -> tupl
             first.append(Bullets(tuple("Left out ({}): {}".format(*row.cells) for row in block.rows)))
         else:
             first.append(block)
-    first += [Heading(2, "More results"), Paragraph(Link(SECOND_TITLE, "grid")), Paragraph(_METHOD)]
+    first += [Heading(2, "More results and the method"), Paragraph(Link(SECOND_TITLE, "grid")), Paragraph(_METHOD)]
     second = [Heading(1, SECOND_TITLE), Paragraph(Link("Back to the first page", "report")), *results.busy_machine]
     second += results.evidence
     if scaling:

@@ -64,7 +64,8 @@ td:first-child { min-width: 8rem; }
 table:has(th:nth-child(2):last-child) { width: 100%; max-width: 46rem; table-layout: fixed; }
 th:first-child:nth-last-child(2) { width: 58%; }
 @media (max-width: 40rem) { .short, .number { white-space: normal; } td:not(.number), td:first-child { min-width: 0; }
-  body { padding-inline: .6rem; } table { font-size: .75rem; } th, td { padding: .3rem .25rem; } }
+  body { padding-inline: .6rem; } table { font-size: .75rem; } th, td { padding: .3rem .25rem; }
+  th, .number .reason { font-size: .65rem; font-weight: 400; } li > strong { display: inline-block; } }
 figure { display: inline-block; vertical-align: top; max-width: 100%; margin: 1rem 0; }
 @media (min-width: 40rem) { figure:has(+ figure) { margin-right: 1rem; } }
 .drawing { overflow-x: auto; background: #fff; border: 1px solid var(--line); border-radius: 6px; }

@@ -77,6 +77,7 @@ def test_the_first_page_has_one_answer_and_leaves_the_rest_to_the_second(tmp_pat
     report.write_report(RUN, tmp_path)
     first, second = ((tmp_path / page).read_text() for page in ("report.md", "grid.md"))
     assert first.index("Xeon") < first.index("headline.svg") < first.index("<!--") < first.index("**this run**")
+    assert first.index("speedup.svg") < first.index("<!-- speedup -->")
     # A machine with a GPU has one table more.
     assert first.count("<!--") <= 5 and "(grid.md)" in first
     assert "Failed" not in first and "1.23" in first
@@ -102,3 +103,13 @@ def test_the_comparison_of_machines_begins_with_the_fastest_headline(records, tm
     figures = [float(row[column]) for column in ("serial seconds", "best seconds", "speedup")]
     assert figures == pytest.approx([serial, auto, serial / auto], rel=0.005)
     assert row["digest"] == runs[0]["parameters_digest"][:8]
+
+
+@pytest.mark.parametrize("others", [[], [STOPWATCH]])
+def test_a_cpu_without_a_headline_is_ranked_once_by_the_stored_one_on_one_screen(tmp_path, capsys, others):
+    folders = [RUN, ROOT / "results/machines/amd-epyc-avx2-2-cores.tar.xz", *others]
+    assert report.main([*map(str, folders), "--output", str(tmp_path)]) == 0
+    stored, _ = csv.DictReader((tmp_path / "tables/machines/headline.csv").read_text().splitlines())
+    assert load_records(STOPWATCH).plan["build"]["commit"].startswith(stored["commit"])
+    *screen, _paths = capsys.readouterr().out.splitlines()[-24:]
+    assert max(map(len, screen)) <= 80 and any(stored["digest"] in line for line in screen)

@@ -31,6 +31,7 @@ def test_the_fit_recovers_a_planted_serial_share_and_its_outlier():
 def test_a_saving_differs_from_the_reported_one_only_by_its_interval(low, high, word):
     saving = Measured((low + high) / 2, low, high, 100)
     assert re.findall(r"\b(less|not|more)\b", sentences.convergence_finding(saving, 7300)) == [word]
+    assert (" no " in sentences.convergence_finding(saving, 7300)) == (low < 0)
     assert ("none" in sentences.convergence_limit(saving)) == (low < 0)
     assert "[" not in sentences.convergence_finding(replace(saving, faults=("unfair",)), 7300)
 
