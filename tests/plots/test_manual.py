@@ -34,6 +34,8 @@ def test_the_stored_timings_give_the_speedups_in_the_manual() -> None:
     with unpacked(COMPARE_SAMPLES) as files:
         measured = read_measured("selection", files)
     page = (ROOT / "docs/other-libraries.md").read_text()
+    levels = dict(re.findall(r"(§+) ([\d.]+ %)", page))
+    page = re.sub(r"\](§+)", lambda mark: f"] ({levels[mark[1]]})", page)
     for line in measured.lines:
         assert line.ratio is not None, f"{line.peer}: {line.remark}"
         assert f"{number(line.ratio.value)} {interval(line.ratio)}" in page
