@@ -6,6 +6,7 @@ on a speedup that the next launch does not repeat. So only several launches can 
 
 from __future__ import annotations
 
+import shlex
 import time
 from collections import Counter
 from collections.abc import Callable, Sequence
@@ -18,7 +19,7 @@ from prl.suite_path import PROGRAM_AS_TYPED
 
 MOST_ROWS = 8
 _FEWEST_LAUNCHES = 5
-_SECONDS = 25.0
+TIME_LIMIT_SECONDS = 25.0
 _HALF_WIDTH = 0.03
 
 Result = dict[str, Any]
@@ -43,7 +44,9 @@ def _renumber(results: list[Result]) -> None:
         seen[result["name"]] += 1
 
 
-def launch_until_narrow(launch: Callable[[], Launch], keep: Callable[[dict[str, Any]], None]) -> Launch:
+def launch_until_narrow(
+    launch: Callable[[], Launch], keep: Callable[[dict[str, Any]], None], seconds: float = TIME_LIMIT_SECONDS
+) -> Launch:
     """The joined results of all launches. `keep` gets them before each further launch, so Ctrl-C loses only one."""
     started = time.monotonic()
     document, failures = launch()
@@ -53,7 +56,7 @@ def launch_until_narrow(launch: Callable[[], Launch], keep: Callable[[dict[str, 
         has_speedup = any("estimate" in row for row in summary)
         is_narrow = launches >= _FEWEST_LAUNCHES and not _wide_rows(summary)
         seconds_with_another = (time.monotonic() - started) * (launches + 1) / launches
-        if not has_speedup or is_narrow or seconds_with_another > _SECONDS:
+        if not has_speedup or is_narrow or seconds_with_another > seconds:
             break
         keep(document)
         further, failures = launch()
@@ -70,5 +73,10 @@ def width_note(summary: Sequence[Result]) -> str:
         return ""
     return (
         f"the speedup's interval stayed wider than {100 * _HALF_WIDTH:g} % on each side for {', '.join(wide)}, "
-        f"so another run may differ. To measure for longer, run `{PROGRAM_AS_TYPED} bench FILTER --repetitions 200`."
+        "so another run may differ."
     )
+
+
+def longer_command(pattern: str, seconds: float) -> str:
+    """The command that launches the same rows for four times as long, which should halve their intervals."""
+    return f"{PROGRAM_AS_TYPED} bench --filter={shlex.quote(pattern)} --time-limit {4 * seconds:g}"

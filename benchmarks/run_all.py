@@ -22,14 +22,14 @@ from typing import TYPE_CHECKING, Any
 from benchmarks.ending import end_with
 from benchmarks.filters import LARGE, matching, nearest_names
 from benchmarks.limits.shares import Shares
-from benchmarks.narrowing import MOST_ROWS, launch_until_narrow, width_note
+from benchmarks.narrowing import MOST_ROWS, TIME_LIMIT_SECONDS, launch_until_narrow, longer_command, width_note
 from benchmarks.needed_programs import build_rows
 from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks, launches, run_launch
 from prl.machine_load import Load, LoadWatch
 from benchmarks.repetitions import REPETITIONS, fastest, in_order, is_measurement, repeated
 from benchmarks.serial_turns import time_in_turns
 from benchmarks.speedup import summarise, with_serial_rows
-from benchmarks.table import COLUMNS, render, short_name, was_not_run
+from benchmarks.table import line_width, render, short_name, was_not_run
 from experiments.running.freshness import write_json, write_whole
 
 if TYPE_CHECKING:
@@ -64,6 +64,8 @@ def measuring_parser(name: str, output: Path) -> argparse.ArgumentParser:
     parser.add_argument("--repetitions", type=int, default=REPETITIONS, action=_ExactRepetitions, metavar="N",
                         help=f"repetitions of each benchmark (default: {REPETITIONS}, and more for up to {MOST_ROWS} rows)")  # fmt: skip
     parser.set_defaults(exact_repetitions=False)
+    parser.add_argument("--time-limit", type=float, default=TIME_LIMIT_SECONDS, metavar="SECONDS",
+                        help=f"how long up to {MOST_ROWS} rows are launched again to narrow their intervals (default: %(default)g)")  # fmt: skip
     parser.add_argument("--min-time", type=float, metavar="SECONDS",
                         help=f"least time of a repetition (default: {_MIN_SECONDS}, and {_MIN_SECONDS_OF_FIVE_MODES} for five-modes)")  # fmt: skip
     parser.add_argument("--list", action="store_true", help="only print the names, and their programs on standard error")
@@ -94,12 +96,12 @@ def select(everything: list[Benchmark], pattern: str) -> list[Benchmark]:
 
 
 def run_program(
-    benchmarks: list[Benchmark], repetitions: int, min_time_seconds: float
+    benchmarks: list[Benchmark], repetitions: int, min_time_seconds: float, quiet: bool = False
 ) -> tuple[dict[str, Any], list[str]]:
     """The program's document and what failed in it."""
     document: dict[str, Any] = {"context": {}, "benchmarks": []}
     failures = []
-    timed = time_in_turns(benchmarks, repetitions, min_time_seconds, _TIMEOUT_SECONDS)
+    timed = time_in_turns(benchmarks, repetitions, min_time_seconds, _TIMEOUT_SECONDS, quiet)
     parts = list(timed.values())
     # These include the rows that failed in their turns, whose own launch tells why.
     for launch in launches([b for b in benchmarks if b not in timed]):
@@ -122,7 +124,7 @@ def run_program(
 
 
 def _tell(text: str) -> None:
-    print(textwrap.fill(f"bench: {text}", COLUMNS, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False))
+    print(textwrap.fill(f"bench: {text}", line_width(), subsequent_indent="  ", break_long_words=False, break_on_hyphens=False))
 
 
 def report(programs: dict[str, list[dict[str, Any]]], shares: Shares, load: Load, folder: Path) -> None:
@@ -222,20 +224,27 @@ def run_selection(everything: list[Benchmark], arguments: argparse.Namespace) ->
         arguments.min_time = _MIN_SECONDS_OF_FIVE_MODES if arguments.filter == "five-modes" else _MIN_SECONDS
     if arguments.repetitions < 1 or not arguments.min_time > 0:
         raise BenchmarkError("give --repetitions of 1 or more and a --min-time above 0")
+    # A caller's own Namespace may lack this option.
+    time_limit = getattr(arguments, "time_limit", TIME_LIMIT_SECONDS)
+    if not time_limit > 0:
+        raise BenchmarkError("give a --time-limit above 0")
+    narrows = len(chosen) <= MOST_ROWS and not arguments.exact_repetitions
+    if time_limit != TIME_LIMIT_SECONDS and not narrows:
+        raise BenchmarkError(f"--time-limit needs a filter of at most {MOST_ROWS} rows, and no --repetitions")
     arguments.output.mkdir(parents=True, exist_ok=True)
     for figure in ("benchmarks.svg", *_FILE_OF_PICTURE.values()):
         (arguments.output / figure).unlink(missing_ok=True)
     shares, watch = Shares(arguments.build), LoadWatch()
     programs: dict[str, list[dict[str, Any]]] = {}
     failures: list[str] = []
-    narrows = len(chosen) <= MOST_ROWS and not arguments.exact_repetitions
     groups = [(program, list(group)) for program, group in groupby(chosen, key=lambda b: b.program)]
+    duration = f", repeated for up to {time_limit:g} s" if narrows else ""
     for index, (program, group) in enumerate(groups, 1):
-        print(f"bench: [{index}/{len(groups)}] {program.name}: {len(group)} benchmarks", flush=True)
+        print(f"bench: [{index}/{len(groups)}] {program.name}: {len(group)} benchmarks{duration}", flush=True)
         file = arguments.output / f"{program.name}.json"
         file.unlink(missing_ok=True)  # an earlier build's would stay where every launch fails
-        launch = partial(run_program, group, arguments.repetitions, arguments.min_time)
-        document, failed = launch_until_narrow(launch, partial(write_json, file)) if narrows else launch()
+        launch = partial(run_program, group, arguments.repetitions, arguments.min_time, quiet=narrows)
+        document, failed = launch_until_narrow(launch, partial(write_json, file), time_limit) if narrows else launch()
         failures += failed
         if document["benchmarks"]:
             shares.add_to(document["benchmarks"])
@@ -245,7 +254,10 @@ def run_selection(everything: list[Benchmark], arguments: argparse.Namespace) ->
         report(programs, shares, watch.load(), arguments.output)
     for summary in programs.values():
         if narrows and (note := width_note(summary)):
-            _tell(note)
+            _tell(f"{note} To measure for longer, run:")
+            print(longer_command(arguments.filter, time_limit))
+    if not narrows and any("estimate" in row for summary in programs.values() for row in summary):
+        _tell("each interval is from one launch, so it leaves out how launches differ")
     if "training_round" in programs:
         _write_pictures(stored_pictures(arguments.output), arguments.output)
     for failure in failures:

@@ -60,13 +60,14 @@ def _add_serial_rates(document: Document, serial: Document) -> None:
 
 
 def time_in_turns(
-    rows: Sequence[Benchmark], repetitions: int, min_time_seconds: float, timeout_seconds: float
+    rows: Sequence[Benchmark], repetitions: int, min_time_seconds: float, timeout_seconds: float, quiet: bool = False
 ) -> dict[Benchmark, Document]:
     """Google Benchmark's document for each of the rows that has taken turns. A serial row keeps its first one."""
     timed: dict[Benchmark, Document] = {}
     for group in _groups(rows):
         serial = group[0]
-        print(f"bench: timing rows in turns with {short_name(serial.name)}", flush=True)
+        if not quiet:
+            print(f"bench: timing rows in turns with {short_name(serial.name)}", flush=True)
         documents = _time_group(group, repeated([serial], repetitions, min_time_seconds), timeout_seconds)
         for row, document in documents.items():
             if row != serial:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+import shutil
+import sys
 import textwrap
 from collections.abc import Sequence
 from typing import Any
@@ -17,6 +19,11 @@ _LEAST_LOSS = 0.005
 _LEAST_REMARK = len("oversubscribed")
 COLUMNS = 100
 _ADDED_BY_THE_LIBRARY = re.compile(r"(/iterations:\d+)?(/(manual|real|process)_time)*(?=(/threads:\d+)?$)")
+
+
+def line_width() -> int:
+    """COLUMNS, or the width of a terminal that is narrower."""
+    return min(COLUMNS, shutil.get_terminal_size().columns) if sys.stdout.isatty() else COLUMNS
 
 
 def short_name(name: str) -> str:
@@ -61,7 +68,7 @@ def _row_with_speedup(result: dict[str, Any], widest_name: int) -> tuple[str, ..
     bounds = interval(result["estimate"]) if "estimate" in result and result["estimate"].n > 1 else ""
     gains = speedup, bounds, _share(result, "efficiency")
     # The whole message of a failure is printed after the tables.
-    remark = textwrap.shorten(remark, max(_LEAST_REMARK, COLUMNS - len(GAP) - widest_name), placeholder=" ...")
+    remark = textwrap.shorten(remark, max(_LEAST_REMARK, line_width() - len(GAP) - widest_name), placeholder=" ...")
     return name, time, *gains, _share(result, "spread"), rate, *shares, _largest_loss(result), remark
 
 
@@ -75,9 +82,10 @@ _ALWAYS_SHOWN = ("time", "rate")
 def _table(rows: Sequence[tuple[str, ...]], columns: Sequence[int]) -> str:
     """The names and these columns, without the rows that have nothing in them."""
     upper = list(_HEADER[0])
-    # The speedup is not the ratio of these times, which come from different moments.
-    if _HEADER[1].index("95 % interval") in columns:
+    # The speedup is not the ratio of these times or rates, which come from different moments.
+    if any(line[_HEADER[1].index("95 % interval")] for line in rows):
         upper[1:3] = "shortest", "typical"
+        upper[_HEADER[1].index("rate")] = "best"
     header = (upper, _HEADER[1]) if any(upper[column] for column in columns) else _HEADER[1:]
     filled = [line for line in rows if any(line[column] for column in columns)]
     cells = [[line[column] for column in (0, *columns)] for line in (*header, *filled)]
@@ -88,7 +96,7 @@ def _table(rows: Sequence[tuple[str, ...]], columns: Sequence[int]) -> str:
 
 
 def render(results: Sequence[dict[str, Any]]) -> str:
-    """A table, whose columns go on in another one where they would exceed COLUMNS.
+    """A table, whose columns go on in another one where they would exceed the line width.
 
     A column that no row has anything in is left out. The reasons for 'not run' stand below.
     """
@@ -98,9 +106,9 @@ def render(results: Sequence[dict[str, Any]]) -> str:
     for column, title in enumerate(_HEADER[1][1:], 1):
         if title not in _ALWAYS_SHOWN and not any(line[column] for line in rows):
             continue
-        if tables[-1] and max(map(len, _table(rows, [*tables[-1], column]).splitlines())) > COLUMNS:
+        if tables[-1] and max(map(len, _table(rows, [*tables[-1], column]).splitlines())) > line_width():
             tables.append([])
         tables[-1].append(column)
     reasons = dict.fromkeys(row(result)[-1] for result in results if was_not_run(result))
-    notes = [textwrap.fill(_NOT_RUN + reason, COLUMNS, subsequent_indent="  ") for reason in reasons]
+    notes = [textwrap.fill(_NOT_RUN + reason, line_width(), subsequent_indent="  ") for reason in reasons]
     return "\n".join(["\n\n".join(_table(rows, columns) for columns in tables), *notes])

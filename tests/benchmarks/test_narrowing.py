@@ -1,11 +1,13 @@
 """How long a small selection of benchmarks goes on, with scripted launches of two seconds."""
 
+import shlex
 from itertools import chain, cycle, repeat
 from types import SimpleNamespace
 
 import pytest
 
-from benchmarks import narrowing
+from benchmarks import narrowing, run_all
+from benchmarks.programs import Benchmark, BenchmarkError
 from benchmarks.speedup import summarise
 
 SERIAL = "ppo/round/serial/workers:1/manual_time"
@@ -18,14 +20,14 @@ def measure(monkeypatch):
     clock = SimpleNamespace(now=0.0, monotonic=lambda: clock.now)
     monkeypatch.setattr(narrowing, "time", clock)
 
-    def measured(speedups, names=(SERIAL, THREADS), failures=()):
+    def measured(speedups, names=(SERIAL, THREADS), failures=(), **limit):
         def launch():
             clock.now += 2
             rates = {SERIAL: 1.0, THREADS: next(speedups)}
             results = [{"name": name, "real_time": 1 / rates[name], "steps/s": rates[name]} for name in names * 5]
             return {"benchmarks": results}, list(failures)
 
-        document, _ = narrowing.launch_until_narrow(launch, lambda _: None)
+        document, _ = narrowing.launch_until_narrow(launch, lambda _: None, **limit)
         return summarise(document["benchmarks"]), clock.now
 
     return measured
@@ -44,6 +46,23 @@ def test_a_steady_machine_ends_early_and_without_a_note(measure):
 def test_an_interval_that_stays_wide_ends_in_time_and_is_named(measure):
     summary, seconds = measure(cycle([1.0, 1.4]))
     assert 20 < seconds < 30 and "threads/workers:2" in narrowing.width_note(summary)
+
+
+@pytest.mark.parametrize("pattern", ["^ppo/(a|b)$", "-it's free"])
+def test_the_advised_command_makes_more_launches_of_the_same_rows(measure, pattern):
+    _, _, *words = shlex.split(narrowing.longer_command(pattern, 25))
+    arguments = run_all.measuring_parser("bench", None).parse_args(words)
+    assert arguments.filter == pattern and not arguments.exact_repetitions
+    _, seconds = measure(cycle([1.0, 2.0]), seconds=arguments.time_limit)
+    assert 90 < seconds <= 100
+
+
+@pytest.mark.parametrize("words", ["--time-limit=0", "--time-limit=nan", "--time-limit=60 --repetitions=3"])
+def test_a_time_limit_that_cannot_apply_is_refused_before_anything_is_written(tmp_path, words):
+    arguments = run_all.measuring_parser("bench", tmp_path / "out").parse_args(words.split())
+    with pytest.raises(BenchmarkError, match="--time-limit"):
+        run_all.run_selection([Benchmark(tmp_path / "training_round", SERIAL)], arguments)
+    assert not arguments.output.exists()
 
 
 @pytest.mark.parametrize("case", [{"names": (SERIAL,)}, {"failures": ["it crashed"]}])

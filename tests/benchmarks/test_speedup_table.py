@@ -84,3 +84,16 @@ def test_a_rate_over_cpu_time_is_shown_over_wall_time():
     result = repetition("returns/gae/60", 3) | {"steps/s": 60}
     assert summarise([result])[0]["steps/s"] == 20
     assert result["steps/s"] == 60
+
+
+def test_a_narrow_terminal_gets_all_figures_within_its_width(monkeypatch):
+    results = []
+    for mode, time in [("serial/workers:1", 22.0), ("mpi/workers:2", 18.0)] * 9:
+        name = f"ppo/round/{mode}/HalfCheetah-v5/manual_time"
+        results.append({"name": name, "real_time": time, "time_unit": "ms", "steps/s": 256e3 / time})
+    monkeypatch.setenv("COLUMNS", "80")
+    in_a_log = render(summarise(results))
+    monkeypatch.setattr("sys.stdout.isatty", lambda: True)
+    on_screen = render(summarise(results))
+    assert max(map(len, on_screen.splitlines())) <= 80 < max(map(len, in_a_log.splitlines()))
+    assert set(on_screen.replace("-", "").split()) == set(in_a_log.replace("-", "").split())
