@@ -48,6 +48,12 @@ class Launch:
             return f"{text}  failed"
         if reports := _PROGRESS.findall(self.printed):
             steps, latest_return = reports[-1]
+            # Only a few reports follow an evaluation. Its higher return would make equal runs look far apart.
+            training_returns = [said for _, said in reports if "training" in said]
+            if training_returns:
+                latest_return = training_returns[-1]
+            else:
+                latest_return = latest_return.replace("return", "evaluation return")
             text += f"  {int(steps):9,} steps{latest_return}"
         return text
 
