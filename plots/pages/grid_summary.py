@@ -91,7 +91,7 @@ def largest_transfer_sentence(grid: Grid, records: RecordSet) -> str:
     if not shares:
         return ""
     share, mode, task = max(shares)
-    return f"prl's communication reaches {percent(share)} with {grid.name(mode)} ({literal(task)})."
+    return f"In other runs, communication reaches {percent(share)} with {grid.name(mode)} ({literal(task)})."
 
 
 def _span(grid: Grid, modes: Iterable[str]) -> str:

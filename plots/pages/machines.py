@@ -120,7 +120,7 @@ def _headline_blocks(machines: Sequence[Machine]) -> list[Block]:
     if not headlines:
         return []
     lacking = [machine for machine in machines if machine.name not in headlines]
-    notes = [f"{machine.name} did not time the whole training of the first table." for machine in lacking]
+    notes = [f"The run {machine.name} has no timing of the training that is ranked here." for machine in lacking]
     unranked_cpus = {machine.records.plan["machine"]["cpu"] for machine in lacking}
     unranked_cpus -= {group.records.plan["machine"]["cpu"] for group in headlines.values()}
     rows = list(headlines.items())

@@ -201,7 +201,7 @@ def _ppo_blocks(material: Material, reference: Material | None) -> list[Block]:
     if any(answered.regime == "busy" for answered in ours.values()):
         text += " Where a title says CPU-bound, this run's steps compute for that time instead, on a core each."
     if reference:
-        text += f" The columns marked 'reference' are prl's stored results from {cores_and_cpu(reference.records)}."
+        text += f" The columns marked 'reference' are from a stored quick run on {cores_and_cpu(reference.records)}."
     return [Heading(2, "The PPO document's tables"), Paragraph(text), *tables]
 
 

@@ -65,7 +65,7 @@ def convergence_finding(saving: Estimate | None, reported: float) -> str:
     steps = inline(whole(saving.value), whole_interval(saving))
     opening = f"Over {saving.n} seeds, the mean saving with four workers"
     if judge_above(saving, 0).kind is Kind.INCONCLUSIVE:
-        opening = f"Over {saving.n} seeds, four workers show no clear saving. Its mean"
+        opening = f"Over {saving.n} seeds, four workers show no clear gain. The mean saving"
     return f"{opening} is {steps} steps, {beside} the reported {whole(reported)}."
 
 
