@@ -62,8 +62,10 @@ def main() -> int:
     parser.add_argument("release", choices=releases)
     parser.add_argument("pytest_arguments", nargs=argparse.REMAINDER, help="such as tests/plots -n 2 (default: all)")
     options = parser.parse_args()
-    # A shell's background job ignores SIGINT, and the tests of Ctrl-C would inherit that.
+    # A shell's background job ignores SIGINT and SIGQUIT, and nohup ignores SIGHUP. The tests would inherit that.
     signal.signal(signal.SIGINT, signal.default_int_handler)
+    signal.signal(signal.SIGQUIT, signal.SIG_DFL)
+    signal.signal(signal.SIGHUP, signal.SIG_DFL)
     build = Path(os.environ.get("PRL_BUILD_DIR", ROOT / "build")).resolve()
     listing = ROOT / "tests/released" / options.release / "expected_failures.toml"
     try:
