@@ -22,8 +22,8 @@ def speedup_finding(audit: Experiment, documents: Documents, timing: Timing, wor
     counts = listed([str(count) for count in audit.parameters["amdahl_fit"]])
     text = (
         f"A serial share of {percent(fitted_share(audit, documents), 1)} explains the PPO document's own speedups with "
-        f"{counts} workers. With {workers} workers, it reports {reported_speedups(documents)[workers]}. "
-        f"Here, with {_STEPS[timing.regime]},"
+        f"{counts} workers; with {workers} workers, the document reports {reported_speedups(documents)[workers]}, "
+        f"and here, with {_STEPS[timing.regime]},"
     )
     gains = {"Ray reaches": timing.speedup(f"torch-ray-{workers}"), "prl reaches": timing.speedup(f"mpi-{workers}")}
     return answer_sentence(text, gains)
@@ -65,7 +65,7 @@ def convergence_finding(saving: Estimate | None, reported: float) -> str:
     steps = inline(whole(saving.value), whole_interval(saving))
     opening = f"Over {saving.n} seeds, the mean saving with four workers"
     if judge_above(saving, 0).kind is Kind.INCONCLUSIVE:
-        opening = f"Over {saving.n} seeds, four workers show no clear gain. The mean saving"
+        opening = f"Over {saving.n} seeds, four workers show no clear gain: the mean saving"
     return f"{opening} is {steps} steps, {beside} the reported {whole(reported)}."
 
 
