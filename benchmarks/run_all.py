@@ -29,7 +29,7 @@ from prl.machine_load import Load, LoadWatch
 from benchmarks.repetitions import REPETITIONS, fastest, in_order, is_measurement, repeated
 from benchmarks.serial_turns import time_in_turns
 from benchmarks.speedup import summarise, with_serial_rows
-from benchmarks.table import line_width, render, short_name, was_not_run
+from benchmarks.table import line_width, render, short_name, speedup_sentence, was_not_run
 from experiments.running.freshness import write_json, write_whole
 
 if TYPE_CHECKING:
@@ -256,10 +256,15 @@ def run_selection(everything: list[Benchmark], arguments: argparse.Namespace) ->
         if narrows and (note := width_note(summary)):
             _tell(f"{note} To measure for longer, run:")
             print(longer_command(arguments.filter, time_limit))
-    if not narrows and any("estimate" in row for summary in programs.values() for row in summary):
-        _tell("each interval is from one launch, so it leaves out how launches differ")
+    speedups = [row for summary in programs.values() for row in summary if "estimate" in row]
+    if any(1 < row["estimate"].n <= arguments.repetitions for row in speedups):
+        _tell("one launch gave these intervals, so they leave out how launches differ")
     if "training_round" in programs:
         _write_pictures(stored_pictures(arguments.output), arguments.output)
+    # On a small terminal, the notes have scrolled the first table away.
+    if narrows:
+        for row in speedups:
+            _tell(speedup_sentence(row))
     for failure in failures:
         print(f"bench: failed: {failure}", file=sys.stderr)
     return 1 if failures else 0

@@ -72,6 +72,11 @@ def _row_with_speedup(result: dict[str, Any], widest_name: int) -> tuple[str, ..
     return name, time, *gains, _share(result, "spread"), rate, *shares, _largest_loss(result), remark
 
 
+def speedup_sentence(result: dict[str, Any]) -> str:
+    name, _, speedup, bounds, *_ = _row_with_speedup(result, 0)
+    return f"{name}: speedup {speedup} {bounds}"
+
+
 _HEADER = (
     ("", "", "", "", "", "", "", "share of", "time com-", "", ""),
     ("benchmark", "time", "speedup", "95 % interval", "efficiency", "spread", "rate", "the limit", "municating", "main overhead", ""),

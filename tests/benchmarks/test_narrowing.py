@@ -1,7 +1,7 @@
 """How long a small selection of benchmarks goes on, with scripted launches of two seconds."""
 
 import shlex
-from itertools import chain, cycle, repeat
+from itertools import chain, count, cycle, repeat
 from types import SimpleNamespace
 
 import pytest
@@ -69,3 +69,22 @@ def test_a_time_limit_that_cannot_apply_is_refused_before_anything_is_written(tm
 def test_a_failure_or_a_row_without_a_speedup_is_launched_once(measure, case):
     _, seconds = measure(repeat(1.3), **case)
     assert seconds == 2
+
+
+@pytest.mark.parametrize(
+    ("words", "warns"), [("", False), ("--time-limit=1", True), ("--repetitions=9", True), ("--repetitions=1", False)]
+)
+def test_an_interval_of_one_launch_is_noted_and_the_speedup_comes_last(tmp_path, monkeypatch, capsys, words, warns):
+    def launch(_rows, repetitions, *_, **__):
+        rates = [(SERIAL, 1.0), (THREADS, 1.25)] * repetitions
+        return {"benchmarks": [{"name": n, "real_time": 1 / r, "time_unit": "s", "steps/s": r} for n, r in rates]}, []
+
+    monkeypatch.setattr(narrowing, "time", SimpleNamespace(monotonic=count().__next__))
+    monkeypatch.setattr(run_all, "run_program", launch)
+    monkeypatch.setattr(run_all, "Shares", lambda _: SimpleNamespace(add_to=lambda _: None))
+    monkeypatch.setattr(run_all, "report", lambda *_: None)
+    arguments = run_all.measuring_parser("bench", tmp_path).parse_args(words.split(), SimpleNamespace(build=tmp_path))
+    assert run_all.run_selection([Benchmark(tmp_path / "rows", name) for name in (SERIAL, THREADS)], arguments) == 0
+    printed = capsys.readouterr().out
+    assert ("one launch" in printed) == warns
+    assert arguments.exact_repetitions or "1.25" in printed.splitlines()[-1]
