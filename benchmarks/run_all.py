@@ -29,8 +29,9 @@ from prl.machine_load import Load, LoadWatch
 from benchmarks.repetitions import REPETITIONS, fastest, in_order, is_measurement, repeated
 from benchmarks.serial_turns import time_in_turns
 from benchmarks.speedup import summarise, with_serial_rows
-from benchmarks.table import line_width, render, short_name, speedup_sentence, was_not_run
+from benchmarks.table import COLUMNS, render, short_name, speedup_sentence, was_not_run
 from experiments.running.freshness import write_json, write_whole
+from prl.text_table import line_width
 
 if TYPE_CHECKING:
     from benchmarks.matrix_figure import Matrix
@@ -64,8 +65,8 @@ def measuring_parser(name: str, output: Path) -> argparse.ArgumentParser:
     parser.add_argument("--repetitions", type=int, default=REPETITIONS, action=_ExactRepetitions, metavar="N",
                         help=f"repetitions of each benchmark (default: {REPETITIONS}, and more for up to {MOST_ROWS} rows)")  # fmt: skip
     parser.set_defaults(exact_repetitions=False)
-    parser.add_argument("--time-limit", type=float, default=TIME_LIMIT_SECONDS, metavar="SECONDS",
-                        help=f"how long up to {MOST_ROWS} rows are launched again to narrow their intervals (default: %(default)g)")  # fmt: skip
+    parser.add_argument("--time-limit", type=float, metavar="SECONDS",
+                        help=f"stop repeating after this time; needs a filter of at most {MOST_ROWS} rows (default: {TIME_LIMIT_SECONDS:g})")  # fmt: skip
     parser.add_argument("--min-time", type=float, metavar="SECONDS",
                         help=f"least time of a repetition (default: {_MIN_SECONDS}, and {_MIN_SECONDS_OF_FIVE_MODES} for five-modes)")  # fmt: skip
     parser.add_argument("--list", action="store_true", help="only print the names, and their programs on standard error")
@@ -124,7 +125,7 @@ def run_program(
 
 
 def _tell(text: str) -> None:
-    print(textwrap.fill(f"bench: {text}", line_width(), subsequent_indent="  ", break_long_words=False, break_on_hyphens=False))
+    print(textwrap.fill(f"bench: {text}", line_width(COLUMNS), subsequent_indent="  ", break_long_words=False, break_on_hyphens=False))
 
 
 def report(programs: dict[str, list[dict[str, Any]]], shares: Shares, load: Load, folder: Path) -> None:
@@ -224,12 +225,11 @@ def run_selection(everything: list[Benchmark], arguments: argparse.Namespace) ->
         arguments.min_time = _MIN_SECONDS_OF_FIVE_MODES if arguments.filter == "five-modes" else _MIN_SECONDS
     if arguments.repetitions < 1 or not arguments.min_time > 0:
         raise BenchmarkError("give --repetitions of 1 or more and a --min-time above 0")
-    # A caller's own Namespace may lack this option.
-    time_limit = getattr(arguments, "time_limit", TIME_LIMIT_SECONDS)
+    time_limit = TIME_LIMIT_SECONDS if arguments.time_limit is None else arguments.time_limit
     if not time_limit > 0:
         raise BenchmarkError("give a --time-limit above 0")
     narrows = len(chosen) <= MOST_ROWS and not arguments.exact_repetitions
-    if time_limit != TIME_LIMIT_SECONDS and not narrows:
+    if arguments.time_limit is not None and not narrows:
         raise BenchmarkError(f"--time-limit needs a filter of at most {MOST_ROWS} rows, and no --repetitions")
     arguments.output.mkdir(parents=True, exist_ok=True)
     for figure in ("benchmarks.svg", *_FILE_OF_PICTURE.values()):
@@ -258,7 +258,7 @@ def run_selection(everything: list[Benchmark], arguments: argparse.Namespace) ->
             print(longer_command(arguments.filter, time_limit))
     speedups = [row for summary in programs.values() for row in summary if "estimate" in row]
     if any(1 < row["estimate"].n <= arguments.repetitions for row in speedups):
-        _tell("one launch gave these intervals, so they leave out how launches differ")
+        _tell("an interval from only one launch may be too narrow, because speed also varies between launches")
     if "training_round" in programs:
         _write_pictures(stored_pictures(arguments.output), arguments.output)
     # On a small terminal, the notes have scrolled the first table away.

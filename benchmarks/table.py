@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import re
-import shutil
-import sys
 import textwrap
 from collections.abc import Sequence
 from typing import Any
 
 from plots.render.formats import SECONDS, interval, number, percent, rate_text, time_text
-from prl.text_table import GAP, text_table
+from prl.text_table import GAP, line_width, text_table
 
 _NOT_RUN = "not run: "  # benchmarks/micro/support/harness.hpp
 _NEEDS_MPIRUN = "runs under mpirun"  # as released programs say it
@@ -19,11 +17,6 @@ _LEAST_LOSS = 0.005
 _LEAST_REMARK = len("oversubscribed")
 COLUMNS = 100
 _ADDED_BY_THE_LIBRARY = re.compile(r"(/iterations:\d+)?(/(manual|real|process)_time)*(?=(/threads:\d+)?$)")
-
-
-def line_width() -> int:
-    """COLUMNS, or the width of a terminal that is narrower."""
-    return min(COLUMNS, shutil.get_terminal_size().columns) if sys.stdout.isatty() else COLUMNS
 
 
 def short_name(name: str) -> str:
@@ -68,7 +61,7 @@ def _row_with_speedup(result: dict[str, Any], widest_name: int) -> tuple[str, ..
     bounds = interval(result["estimate"]) if "estimate" in result and result["estimate"].n > 1 else ""
     gains = speedup, bounds, _share(result, "efficiency")
     # The whole message of a failure is printed after the tables.
-    remark = textwrap.shorten(remark, max(_LEAST_REMARK, line_width() - len(GAP) - widest_name), placeholder=" ...")
+    remark = textwrap.shorten(remark, max(_LEAST_REMARK, line_width(COLUMNS) - len(GAP) - widest_name), placeholder=" ...")
     return name, time, *gains, _share(result, "spread"), rate, *shares, _largest_loss(result), remark
 
 
@@ -111,9 +104,9 @@ def render(results: Sequence[dict[str, Any]]) -> str:
     for column, title in enumerate(_HEADER[1][1:], 1):
         if title not in _ALWAYS_SHOWN and not any(line[column] for line in rows):
             continue
-        if tables[-1] and max(map(len, _table(rows, [*tables[-1], column]).splitlines())) > line_width():
+        if tables[-1] and max(map(len, _table(rows, [*tables[-1], column]).splitlines())) > line_width(COLUMNS):
             tables.append([])
         tables[-1].append(column)
     reasons = dict.fromkeys(row(result)[-1] for result in results if was_not_run(result))
-    notes = [textwrap.fill(_NOT_RUN + reason, line_width(), subsequent_indent="  ") for reason in reasons]
+    notes = [textwrap.fill(_NOT_RUN + reason, line_width(COLUMNS), subsequent_indent="  ") for reason in reasons]
     return "\n".join(["\n\n".join(_table(rows, columns) for columns in tables), *notes])

@@ -15,7 +15,6 @@ import fcntl
 import io
 import json
 import os
-import shutil
 import subprocess
 import sys
 import textwrap
@@ -55,6 +54,7 @@ from prl.errors import Error
 from prl.launcher import Child, stop_by_signals
 from prl.measuring.estimates import FEWEST
 from prl.modes import with_usual_spelling
+from prl.text_table import line_width
 
 ROOT = Path(__file__).resolve().parent.parent
 _WIDTH = 100
@@ -142,7 +142,7 @@ def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Prog
     unknown = {run.record for run in runs if run.record in due and not run.estimate_seconds}
     to_go = "the first runs will tell how long it takes" if unknown else f"about {clock(progress.seconds_left())} to go"
     where = f"profile {task.profile.name} on {machine['cpu']}, {machine['usable_cores']} usable cores"
-    columns = min(_WIDTH, shutil.get_terminal_size().columns) if sys.stdout.isatty() else _WIDTH
+    columns = line_width(_WIDTH)
     amount = f"{len(runs)} runs, {sum(run.record not in due for run in runs)} up to date, {to_go}"
     print(f"{where}: {amount}" if len(f"{where}: {amount}") <= columns else f"{where}:\n  {amount}")
     if len(task.hosts) > 1 or any(host.hostfile for host in task.hosts):

@@ -48,7 +48,7 @@ class Launch:
             return f"{text}  failed"
         if reports := _PROGRESS.findall(self.printed):
             steps, latest_return = reports[-1]
-            # Only a few reports follow an evaluation. Its higher return would make equal runs look far apart.
+            # Only a few reports follow an evaluation. Mixing both kinds of return would make equal runs look unequal.
             training_returns = [said for _, said in reports if "training" in said]
             if training_returns:
                 latest_return = training_returns[-1]

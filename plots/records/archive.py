@@ -63,5 +63,5 @@ def plan_in(folder: Path) -> dict[str, Any]:
         with unpacked(records_in(folder), pattern) as files:
             if (files / "plan.json").is_file():
                 return read_json(files / "plan.json", "plan")
-    way_on = "run `make reproduce` first, or give make the profile that you ran, such as PROFILE=quick"
+    way_on = "run `make reproduce` first, or add PROFILE=quick to your make command if you made a quick run"
     raise RecordError(f"{records_in(folder)}/plan.json is missing: no records there; {way_on}")

@@ -2,9 +2,16 @@
 
 from __future__ import annotations
 
+import shutil
+import sys
 from collections.abc import Container, Sequence
 
 GAP = "  "
+
+
+def line_width(most: int) -> int:
+    """The width of the terminal, up to `most` columns. A log gets `most`."""
+    return min(most, shutil.get_terminal_size().columns) if sys.stdout.isatty() else most
 
 
 def table_line(cells: Sequence[str], widths: Sequence[int], flush_right: Container[int]) -> str:

@@ -57,7 +57,10 @@ def test_the_advised_command_makes_more_launches_of_the_same_rows(measure, patte
     assert 90 < seconds <= 100
 
 
-@pytest.mark.parametrize("words", ["--time-limit=0", "--time-limit=nan", "--time-limit=60 --repetitions=3"])
+@pytest.mark.parametrize(
+    "words",
+    ["--time-limit=0", "--time-limit=nan", "--time-limit=60 --repetitions=3", "--time-limit=25 --repetitions=3"],
+)
 def test_a_time_limit_that_cannot_apply_is_refused_before_anything_is_written(tmp_path, words):
     arguments = run_all.measuring_parser("bench", tmp_path / "out").parse_args(words.split())
     with pytest.raises(BenchmarkError, match="--time-limit"):
@@ -71,20 +74,38 @@ def test_a_failure_or_a_row_without_a_speedup_is_launched_once(measure, case):
     assert seconds == 2
 
 
+@pytest.fixture
+def bench(tmp_path, monkeypatch, capsys):
+    """Gives what the command prints with these options, if each launch has the next of `speedups`."""
+    monkeypatch.setattr(narrowing, "time", SimpleNamespace(monotonic=count().__next__))
+    monkeypatch.setattr(run_all, "Shares", lambda _: SimpleNamespace(add_to=lambda _: None))
+    monkeypatch.setattr(run_all, "report", lambda *_: None)
+
+    def printed(words, speedups):
+        def launch(_rows, repetitions, *_, **__):
+            rates = [(SERIAL, 1.0), (THREADS, next(speedups))] * repetitions
+            results = [{"name": name, "real_time": 1 / rate, "time_unit": "s", "steps/s": rate} for name, rate in rates]
+            return {"benchmarks": results}, []
+
+        monkeypatch.setattr(run_all, "run_program", launch)
+        arguments = run_all.measuring_parser("bench", tmp_path).parse_args(words.split())
+        arguments.build = tmp_path
+        rows = [Benchmark(tmp_path / "rows", name) for name in (SERIAL, THREADS)]
+        assert run_all.run_selection(rows, arguments) == 0
+        return capsys.readouterr().out
+
+    return printed
+
+
 @pytest.mark.parametrize(
     ("words", "warns"), [("", False), ("--time-limit=1", True), ("--repetitions=9", True), ("--repetitions=1", False)]
 )
-def test_an_interval_of_one_launch_is_noted_and_the_speedup_comes_last(tmp_path, monkeypatch, capsys, words, warns):
-    def launch(_rows, repetitions, *_, **__):
-        rates = [(SERIAL, 1.0), (THREADS, 1.25)] * repetitions
-        return {"benchmarks": [{"name": n, "real_time": 1 / r, "time_unit": "s", "steps/s": r} for n, r in rates]}, []
-
-    monkeypatch.setattr(narrowing, "time", SimpleNamespace(monotonic=count().__next__))
-    monkeypatch.setattr(run_all, "run_program", launch)
-    monkeypatch.setattr(run_all, "Shares", lambda _: SimpleNamespace(add_to=lambda _: None))
-    monkeypatch.setattr(run_all, "report", lambda *_: None)
-    arguments = run_all.measuring_parser("bench", tmp_path).parse_args(words.split(), SimpleNamespace(build=tmp_path))
-    assert run_all.run_selection([Benchmark(tmp_path / "rows", name) for name in (SERIAL, THREADS)], arguments) == 0
-    printed = capsys.readouterr().out
+def test_an_interval_of_one_launch_is_noted_and_the_speedup_comes_last(bench, words, warns):
+    printed = bench(words, repeat(1.25))
     assert ("one launch" in printed) == warns
-    assert arguments.exact_repetitions or "1.25" in printed.splitlines()[-1]
+    assert "--repetitions" in words or "1.25" in printed.splitlines()[-1]
+
+
+def test_a_wide_interval_gets_the_command_for_its_own_filter_and_limit(bench):
+    printed = bench("--filter=threads --time-limit=6", cycle([1.0, 2.0]))
+    assert narrowing.longer_command("threads", 6) in printed.splitlines()

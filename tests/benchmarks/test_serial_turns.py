@@ -146,3 +146,9 @@ def test_an_iteration_that_averages_asynchronous_rounds_has_the_steps_of_one(row
 
 def test_a_comparison_says_why_a_speedup_has_no_interval():
     assert "repetitions" in comparison(matrix_of([15], [15]), matrix_of([15], [25]), 2)
+
+
+@pytest.mark.parametrize("quiet", [False, True])
+def test_only_a_quiet_launch_does_not_announce_its_turns(rows, capsys, quiet):
+    run_program(matching(rows, "^a2c/round/(serial/workers:1|threads/workers:2)$"), 1, 0.001, quiet)
+    assert (capsys.readouterr().out == "") == quiet

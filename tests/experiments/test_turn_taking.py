@@ -158,6 +158,7 @@ groups.speed = { modes = "grid", worker_counts = [2], turn_rounds = 1, cells = {
 
 def test_a_report_after_an_evaluation_does_not_replace_the_training_return(tmp_path):
     launch = launch_of(tmp_path / "run")
-    launch.printed = "round 7/99  700 steps  50 steps/s  training return 277.6  0:30 left\n"
+    launch.printed = "round 6/99  600 steps  50 steps/s  training return 12.5  0:31 left\n"
+    launch.printed += "round 7/99  700 steps  50 steps/s  training return 277.6  0:30 left\n"
     launch.printed += "round 8/99  800 steps  50 steps/s  return 1909.3  0:29 left\n"
     assert "800" in launch.status() and launch.status().endswith("277.6")
