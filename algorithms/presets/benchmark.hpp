@@ -1,7 +1,7 @@
-// Preset `benchmark`: the three trainings that the study `stopwatch` times.
+// Preset `benchmark`: settings for the trainings that the studies `stopwatch` and `algorithms` time.
 //
-// PPO has settings for HalfCheetah-v5 and LunarLander-v3, and SAC for HalfCheetah-v5. They start from those of the
-// preset `solve`, and experiments/tuning/README.md says how they were chosen.
+// PPO has settings for HalfCheetah-v5 and LunarLander-v3, SAC and TRPO for HalfCheetah-v5, and DQN for LunarLander-v3.
+// experiments/tuning/README.md says how they were chosen.
 #pragma once
 
 #include <optional>
@@ -11,8 +11,8 @@
 
 namespace prl {
 
-// The preset of PPO or SAC, and nothing for other algorithms. Other environments get the settings of the task with
-// their kind of actions, and a caveat.
+// The preset of PPO, SAC, TRPO or DQN, and nothing for other algorithms. Other environments get the settings of one of
+// those tasks, and a caveat.
 std::optional<RulePreset> benchmark_preset(const RuleSetting& algorithm, std::string_view environment,
                                            ActionKind actions);
 
