@@ -39,6 +39,7 @@ class MeasureSetting:
     fewest_rounds: int = 0  # before which the signs of its rounds clear no row
     paired: bool = False  # whether the sides run at once or in short turns (paired_turns.py)
     long: bool = False  # whether each side of a pair is one long repetition
+    confirming: bool = False  # whether this is a second batch, whose rows are all suspects
 
     @property
     def looks(self) -> list[int]:
@@ -86,7 +87,7 @@ def _without_interval(pairs: Sequence[Sequence[float]]) -> Comparison:
 def _clear(batch: Batches, names: Sequence[str], setting: MeasureSetting) -> list[str]:
     """Returns the rows that go on. One that seems faster does, since only a look can show that."""
     lead = max(_LEAST_LEAD, setting.rounds // 4)
-    if setting.long:
+    if setting.long and not setting.confirming:
         lead -= _LEAD_SAVED_BY_LONG_PAIRS
     going_on = []
     for name in names:
@@ -150,7 +151,8 @@ def _both_batches(sides: Sides, setting: MeasureSetting, recorded: Mapping[str, 
     batch = "batch of long repetitions" if setting.long else "batch"
     found = _run_batch("" if quiet else f"first {batch}", sides, setting, recorded, setting.judged_together or len(sides.names))
     if names := suspects(found.comparisons, setting.threshold):
-        second = _run_batch("" if quiet else f"second {batch}", sides.only(names), setting, recorded, len(names))
+        confirming = replace(setting, confirming=True)
+        second = _run_batch("" if quiet else f"second {batch}", sides.only(names), confirming, recorded, len(names))
         found.second = second.first
         found.again = second.comparisons
         found.unpaired += second.unpaired

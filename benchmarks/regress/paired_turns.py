@@ -6,6 +6,8 @@ and then. Other rows take short turns, and a program that cannot pause is launch
 
 Short repetitions miss an occasional stall, and a round's repetition even starts a new training, which may never get as
 far as its first stall. LongTurns therefore takes one long repetition of each side, whose mean includes the stalls.
+Stalls may come at random, so it measures both sides alone in every round. Rounds are judged by their median, which
+shows only stalls that most rounds contain. So a side whose waiting varies between rounds gets much longer runs alone.
 """
 
 from __future__ import annotations
@@ -38,6 +40,10 @@ _SLOW_START_SECONDS = 0.25
 # A long repetition lasts this many times --min-time. By default, that holds three stalls that come every 100 ms.
 LONG_FACTOR = 6
 _LONG_TIMEOUT_SECONDS = 120.0
+# A side stalls at random if its wall time per CPU second changes by this factor between two rounds.
+_UNSTEADY_WAITING = 1.1
+# The runs alone of such a side then last this many times as long. By default, that is over three seconds.
+_UNSTEADY_FACTOR = 8
 
 
 def _seconds(results: Repetitions, clock: str) -> list[float]:
@@ -78,6 +84,9 @@ class PairedTurns(Turns):
         least_seconds = self._min_time_seconds / REPETITIONS
         return [f"--benchmark_min_time={least_seconds}", f"--benchmark_repetitions={self._repetitions[name]}"]
 
+    def _solo_options(self, name: str, side: str) -> list[str]:
+        return self._options(name)
+
     def _take_pair(self, name: str) -> list[float]:
         """The seconds of base and head. There are none if head has failed, or the row needs plain launches."""
         both = self._sides.only([name])
@@ -100,7 +109,7 @@ class PairedTurns(Turns):
         started = time.monotonic()
         watch = WaitingWatch(self._timeouts[name])
         try:
-            document = run_launch([row], self._options(name), self._timeouts[name], watch.await_end)
+            document = run_launch([row], self._solo_options(name, side), self._timeouts[name], watch.await_end)
         except BenchmarkError as error:
             raise SideFailedError(side, str(error)) from error
         results = measured_repetitions(side, document)
@@ -112,9 +121,12 @@ class PairedTurns(Turns):
     def _waiting_of(self, watch: WaitingWatch, results: Repetitions) -> float:
         return watch.wall_per_cpu(results)
 
+    def _needs_solos(self, known: Mapping[str, float]) -> bool:
+        return max(known.values()) >= _NOTABLE_WAITING or self._rounds % _ROUNDS_BETWEEN_SOLOS == 0
+
     def _measure_waiting(self, name: str, rows: Mapping[str, Benchmark]) -> None:
         known = self._wall_per_cpu.get(name)
-        if known and max(known.values()) < _NOTABLE_WAITING and self._rounds % _ROUNDS_BETWEEN_SOLOS:
+        if known and not self._needs_solos(known):
             return
         self._wall_per_cpu[name] = {side: self._solo(name, side, row) for side, row in rows.items()}
         if not known and self._wall_per_cpu[name]["base"] > _MOST_WAITING_OF_A_DUET:
@@ -148,9 +160,24 @@ class LongTurns(PairedTurns):
         self._repetitions = dict.fromkeys(sides.names, 1)
         self._run_once = set(sides.names)
         self._timeouts = dict.fromkeys(sides.names, _LONG_TIMEOUT_SECONDS * max(1.0, self._min_time_seconds))
+        self._unsteady: set[tuple[str, str]] = set()  # of row and side
 
-    def _options(self, name: str) -> list[str]:
-        return [f"--benchmark_min_time={self._min_time_seconds}", "--benchmark_repetitions=1"]
+    def _options(self, name: str, factor: int = 1) -> list[str]:
+        return [f"--benchmark_min_time={factor * self._min_time_seconds}", "--benchmark_repetitions=1"]
+
+    def _solo_options(self, name: str, side: str) -> list[str]:
+        return self._options(name, _UNSTEADY_FACTOR if (name, side) in self._unsteady else 1)
+
+    def _needs_solos(self, known: Mapping[str, float]) -> bool:
+        return True
+
+    def _measure_waiting(self, name: str, rows: Mapping[str, Benchmark]) -> None:
+        earlier = self._wall_per_cpu.get(name, {})
+        super()._measure_waiting(name, rows)
+        for side, before in earlier.items():
+            lower, higher = sorted((before, self._wall_per_cpu[name][side]))
+            if higher > _UNSTEADY_WAITING * lower:
+                self._unsteady.add((name, side))
 
     def _waiting_of(self, watch: WaitingWatch, results: Repetitions) -> float:
         # The allowance for a forking row's context switches is not exact, and a few stalls could hide in it.
