@@ -51,9 +51,9 @@ def _phase_over_window(record: Record) -> str:
     longest = steps / record["steps_per_second"] * _WINDOW_TOLERANCE + _WINDOW_TOLERANCE_SECONDS
     # Tabular workers have no phases, only a total.
     workers = [worker for worker in seconds.get("workers", ()) if isinstance(worker, dict)]
-    # Older records charged each pause of asynchronous workers at their joint speed (pause_charge.hpp). A slow worker's
-    # collection can then exceed the timed window, so only the shortest one is checked.
-    is_charged = "turns" in record and record["configuration"]["schedule"] == "free-running"
+    # A pause of asynchronous workers is charged at their joint speed (pause_charge.hpp), also in older runs with turns.
+    # A slow worker's collection can then exceed the timed window, so only the shortest one is checked.
+    is_charged = record.get("configuration", {}).get("schedule") == "free-running"
     bounded = min if is_charged else max
     phases = {
         "collection": seconds.get("collect", 0.0),

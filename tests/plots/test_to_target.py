@@ -104,7 +104,8 @@ def test_a_released_quick_run_redraws_and_prints_every_task(tmp_path):
     ("schedule", "fastest", "fails"),
     [("free-running", 0.9, False), ("free-running", 1.1, True), ("pipelined", 0.9, True)],
 )
-def test_only_a_slower_asynchronous_worker_may_outlast_the_window_of_its_turns(schedule, fastest, fails):
-    run = {"turns": {}, "configuration": {"schedule": schedule}, "counts": {"environment_steps": 100}}
+@pytest.mark.parametrize("turns", [{"turns": {}}, {}])
+def test_only_a_slower_asynchronous_worker_may_outlast_the_window(schedule, fastest, fails, turns):
+    run = {**turns, "configuration": {"schedule": schedule}, "counts": {"environment_steps": 100}}
     run |= {"steps_per_second": 100, "seconds": {"workers": [{"collect": fastest}, {"collect": 1.2}]}}
     assert bool(window_faults("cell", [run])) == fails
