@@ -1,14 +1,15 @@
 """How busy the machine was beside the measurement: what other processes and other virtual machines took of it.
 
-  others = (busy time of all cores - CPU time of this script and its children) / (seconds * cores)
-  steal  = time in which the host ran something else on these cores / (seconds * cores)
+  others = (cores that other processes kept busy - cores beyond the CPU quota) / usable cores
+  steal  = time in which the host ran something else / (that time + busy time)
 
-Both from /proc/stat, whose cores are the machine's: in a container they are more than the usable ones. What another
+Both come from /proc/stat, for the CPUs of the affinity mask. Time is stolen only from a CPU that has work. What another
 virtual machine does on the same core at the same time is in neither; the benchmarks' own times show it.
 """
 
 from __future__ import annotations
 
+import math
 import os
 import resource
 import time
@@ -18,6 +19,8 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
+
+from prl.cpu_quota import cpu_quota
 
 OTHERS_LIMIT = 0.05
 STEAL_LIMIT = 0.02
@@ -64,6 +67,13 @@ def parse_stat(text: str, cpus: Collection[int] = ()) -> tuple[float, float, int
     return (user + nice + system + irq + softirq) / ticks, steal / ticks, len(chosen or lines[1:])
 
 
+def others_share(other_cores: float, cpus: int, quota: float) -> float:
+    """The share of the usable cores that other processes took, if they kept `other_cores` of the `cpus` busy."""
+    usable = min(cpus, quota)
+    spare = cpus - usable
+    return max(0.0, other_cores - spare) / usable
+
+
 def _own_seconds() -> float:
     usages = (resource.getrusage(who) for who in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
     return sum(usage.ru_utime + usage.ru_stime for usage in usages)
@@ -89,14 +99,20 @@ class LoadWatch:
     """From its making to load()."""
 
     def __init__(self, cpus: Collection[int] = ()) -> None:
-        self._cpus = cpus
+        self._cpus = cpus or os.sched_getaffinity(0)
         self._average = os.getloadavg()[0]
         self._started = time.monotonic()
-        self._busy, self._steal, self._cores = parse_stat(Path("/proc/stat").read_text(encoding="ascii"), cpus)
+        self._busy, self._steal, self._cores = parse_stat(Path("/proc/stat").read_text(encoding="ascii"), self._cpus)
         self._own = _own_seconds()
 
     def load(self) -> Load:
         busy, steal, cores = parse_stat(Path("/proc/stat").read_text(encoding="ascii"), self._cpus)
-        available = max(1e-9, (time.monotonic() - self._started) * cores)
-        others = max(0.0, busy - self._busy - (_own_seconds() - self._own)) / available
-        return Load(others, (steal - self._steal) / available, self._average, cores)
+        seconds = max(1e-9, time.monotonic() - self._started)
+        busy_seconds = busy - self._busy
+        stolen_seconds = steal - self._steal
+        quota, _ = cpu_quota()
+        other_cores = (busy_seconds - (_own_seconds() - self._own)) / seconds
+        # A run that mostly sleeps has few ticks, of which a single stolen one would be a large share.
+        wanted_seconds = max(busy_seconds + stolen_seconds, seconds)
+        usable_cores = math.ceil(min(cores, quota))
+        return Load(others_share(other_cores, cores, quota), stolen_seconds / wanted_seconds, self._average, usable_cores)

@@ -210,13 +210,16 @@ def source_tree(folder: Path, text: str) -> Path:
     return folder
 
 
-def test_a_side_that_does_not_build_is_a_failure_to_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_side_that_does_not_build_is_a_failure_to_run(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
     monkeypatch.setattr(building, "FOLDER", tmp_path / "logs")
     source = source_tree(tmp_path / "source", "int main() { return nothing; }\n")
     side = Side("base", "0123456789abcdef", source, source / "build")
     with pytest.raises(BenchmarkError, match=re.escape("the base, 0123456789ab, does not build: ")) as failure:
         build_side(side, BuildSetting())
     assert str(side.log) in str(failure.value) and "was not declared in this scope" in side.log.read_text()
+    assert "return nothing;" in capsys.readouterr().err
     (source / "a.cpp").write_text("int main() { return 3; }\n")
     build_side(side, BuildSetting(), ["prl", "benchmarks/steady/steady_loops"])
     assert subprocess.run([side.prl]).returncode == 3
@@ -315,8 +318,9 @@ def test_what_the_measurement_itself_takes_is_not_of_others(monkeypatch: pytest.
     monkeypatch.setattr(machine_load, "parse_stat", lambda *_: next(stats))
     monkeypatch.setattr(machine_load, "_own_seconds", lambda: next(own))
     monkeypatch.setattr(machine_load, "time", SimpleNamespace(monotonic=lambda: next(clock)))
+    monkeypatch.setattr(machine_load, "cpu_quota", lambda: (2.0, None))
     load = machine_load.LoadWatch().load()
-    assert (load.others, load.steal) == (1 / 20, 0.5 / 20)
+    assert (load.others, load.steal) == (1 / 20, 0.5 / 10)
 
 
 def test_a_busy_machine_is_reported() -> None:

@@ -10,8 +10,9 @@ from contextlib import suppress
 from itertools import pairwise
 from pathlib import Path
 
+from prl.cpu_quota import cpu_quota
 from prl.launcher import processes_of_session
-from prl.machine_load import parse_stat
+from prl.machine_load import others_share, parse_stat
 from prl.memory import available_bytes
 from prl.records import Record
 
@@ -22,22 +23,6 @@ def _text(path: Path) -> str:
     with suppress(OSError):
         return path.read_text(encoding="utf-8", errors="replace")
     return ""
-
-
-def cpu_quota(membership: str | None = None, root: Path = Path("/sys/fs/cgroup")) -> tuple[float, Path | None]:
-    """The cores that the tightest control group allows, and its folder. `membership` is as in /proc/self/cgroup."""
-    quotas: list[tuple[float, Path | None]] = [(math.inf, None)]
-    for line in (membership or _text(Path("/proc/self/cgroup"))).splitlines():
-        _, controllers, path = line.split(":", 2)
-        if controllers and "cpu" not in controllers.split(","):
-            continue
-        for group in (Path(path), *Path(path).parents):
-            folder = Path(root, "cpu" if controllers else "", *group.parts[1:])
-            names = ("cpu.cfs_quota_us", "cpu.cfs_period_us") if controllers else ("cpu.max",)
-            words = " ".join(_text(folder / name) for name in names).split()
-            if len(words) == 2 and all(word.isdigit() for word in words):
-                quotas.append((int(words[0]) / int(words[1]), folder))
-    return min(quotas, key=lambda one: one[0])
 
 
 def usable_cores() -> float:
@@ -75,7 +60,8 @@ class SystemWatch:
                         self._threads[process, int(thread)] = (int(words[0]) / 1e9, int(words[1]) / 1e9)
         if pages or not self._memory:
             self._memory.append((time.monotonic(), pages * os.sysconf("SC_PAGE_SIZE")))
-            self._periods, self._busy = _periods(), parse_stat(_text(Path("/proc/stat")))
+            self._periods = _periods()
+            self._busy = parse_stat(_text(Path("/proc/stat")), os.sched_getaffinity(0))
 
     def _growth(self) -> float:
         """Memory growth in bytes/s: the lower of the last two thirds' rates, so that one allocation does not count."""
@@ -106,7 +92,7 @@ class SystemWatch:
         return {
             "cores": len(os.sched_getaffinity(0)),
             "cores_used": own_cores,
-            "other_processes": max(0.0, (self._busy[0] - busy) / seconds - own_cores) / cores,
+            "other_processes": others_share((self._busy[0] - busy) / seconds - own_cores, cores, quota),
             "quota_cores": quota if math.isfinite(quota) else None,
             "throttled_share": (self._periods[1] - periods[1]) / max(1, self._periods[0] - periods[0]),
             "busy_processes": len({process for process, _ in working}),
