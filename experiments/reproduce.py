@@ -160,7 +160,7 @@ def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Prog
         duration = "" if any(run.record in unknown for run in to_do) else f", about {clock(seconds)}"
         print(f"  {stage.title:{width}} {len(stage.runs):4} runs, {len(to_do):4} to do{duration}{more}")
     if not task.outside:
-        if task.build.gpus and task.build.cuda_reason:
+        if task.build.driver_failed or (task.build.gpus and task.build.cuda_reason):
             warn(f"the rows that learn on the GPU are not run: {task.build.cuda_reason}")
         named = {name.partition(".")[0] for name in task.only}
         for study in (study for study in task.all_studies if study.name in named):

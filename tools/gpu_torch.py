@@ -4,8 +4,9 @@
     gpu_torch.py install LOG    installs that build, unless .venv has a torch or GPU_TORCH=0 declines it
     gpu_torch.py provide LOG    does the same, and otherwise installs the small build without CUDA
     gpu_torch.py check          says what to do if .venv still lacks such a build
+    gpu_torch.py ask            prints what the driver says, for the other commands
 
-Without a GPU it prints and installs nothing.
+Without a GPU it prints and installs nothing. With a broken driver it says so, and takes the build without CUDA.
 """
 
 from __future__ import annotations
@@ -32,6 +33,8 @@ _INDEX = "https://download.pytorch.org/whl/"
 _NEEDED_GIGABYTES = 10  # for the download, its unpacked files and prl's build
 _CAPABILITY_MAJOR = 75
 _CAPABILITY_MINOR = 76
+_NO_DEVICE = 100
+_DRIVER_SECONDS = 45
 
 
 @dataclass(frozen=True)
@@ -52,19 +55,44 @@ class _Gpu:
         return next(filter(self.runs, _CAPABILITIES.get(platform.machine(), {})), "")
 
 
-def _first_gpu() -> _Gpu | None:
+class _DriverError(Exception):
+    """NVIDIA's driver is installed, but does not work."""
+
+
+def _print_first_gpu() -> None:
     """Asks the driver as prl does. Unlike nvidia-smi, that follows CUDA_VISIBLE_DEVICES."""
     try:
         driver = ctypes.CDLL("libcuda.so.1")
     except OSError:
-        return None
+        return
+
+    def call(name: str, *arguments: object) -> None:
+        if status := getattr(driver, name)(*arguments):
+            sys.exit(0 if status == _NO_DEVICE else f"{name} failed with error {status}")
+
     device, version, major, minor = (ctypes.c_int() for _ in range(4))
-    if driver.cuInit(0) != 0 or driver.cuDeviceGet(ctypes.byref(device), 0) != 0:
-        return None
-    driver.cuDriverGetVersion(ctypes.byref(version))
-    driver.cuDeviceGetAttribute(ctypes.byref(major), _CAPABILITY_MAJOR, device)
-    driver.cuDeviceGetAttribute(ctypes.byref(minor), _CAPABILITY_MINOR, device)
-    return _Gpu(version.value // 1000, 10 * major.value + minor.value)
+    call("cuInit", 0)
+    call("cuDeviceGet", ctypes.byref(device), 0)
+    call("cuDriverGetVersion", ctypes.byref(version))
+    call("cuDeviceGetAttribute", ctypes.byref(major), _CAPABILITY_MAJOR, device)
+    call("cuDeviceGetAttribute", ctypes.byref(minor), _CAPABILITY_MINOR, device)
+    print("gpu", version.value // 1000, 10 * major.value + minor.value)
+
+
+def _first_gpu() -> _Gpu | None:
+    """Asks in a child process, since a broken driver can crash or hang its caller. Raises _DriverError."""
+    command = [sys.executable, "-S", __file__, "ask"]
+    child = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
+    try:
+        output, _ = child.communicate(timeout=_DRIVER_SECONDS)
+    except subprocess.TimeoutExpired as error:
+        # A process that hangs in the driver may never end, so it is not awaited.
+        child.kill()
+        raise _DriverError(f"it gave no answer within {_DRIVER_SECONDS} s") from error
+    if child.returncode != 0:
+        raise _DriverError(output.strip().rpartition("\n")[2] or "it crashed")
+    found = re.search(r"(?m)^gpu (\d+) (\d+)$", output)
+    return _Gpu(int(found[1]), int(found[2])) if found else None
 
 
 def _installed_cuda() -> str | None:
@@ -136,7 +164,18 @@ def _check(gpu: _Gpu) -> None:
 
 
 def _main(arguments: list[str]) -> int:
-    gpu = _first_gpu()
+    if arguments == ["ask"]:
+        _print_first_gpu()
+        return 0
+    gpu = None
+    is_driver_broken = False
+    try:
+        gpu = _first_gpu()
+    except _DriverError as error:
+        is_driver_broken = True
+        if arguments != ["detect"]:
+            print(f"setup: going on without the GPU, since NVIDIA's driver does not work: {error}")
+            print("setup: check nvidia-smi; after an update of the driver, restart the machine")
     match arguments:
         case ["detect"]:
             return 0 if gpu else 1
@@ -146,6 +185,7 @@ def _main(arguments: list[str]) -> int:
         case ["provide", log]:
             if gpu:
                 _install(gpu, log)
+            if gpu or is_driver_broken:
                 _install_for_cpu(log)
         case ["check"]:
             if gpu:

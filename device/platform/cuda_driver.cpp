@@ -14,12 +14,16 @@ constexpr int kNoDevice = 100;
 constexpr int kCapabilityMajor = 75;
 constexpr int kCapabilityMinor = 76;
 
+struct NoGpuError : DeviceError {
+  NoGpuError() : DeviceError("the driver sees no GPU; check nvidia-smi and CUDA_VISIBLE_DEVICES") {}
+};
+
 template <typename... Arguments>
 void call(void* driver, const char* name, Arguments... arguments) {
   void* const function = dlsym(driver, name);
   if (function == nullptr) throw DeviceError(std::string("the NVIDIA driver is too old: it has no ") + name);
   const int status = reinterpret_cast<int (*)(Arguments...)>(function)(arguments...);
-  if (status == kNoDevice) throw DeviceError("the driver sees no GPU; check nvidia-smi and CUDA_VISIBLE_DEVICES");
+  if (status == kNoDevice) throw NoGpuError();
   if (status != 0) {
     throw DeviceError(std::string("the NVIDIA driver's ") + name + " failed with error " + std::to_string(status) +
                       "; check nvidia-smi");
@@ -54,10 +58,14 @@ CudaDriver ask_cuda_driver() {
     int count = 0;
     call(driver, "cuDeviceGetCount", &count);
     for (int number = 0; number < count; ++number) answer.gpus.push_back(describe_gpu(driver, number));
-    if (count == 0) answer.reason = "the driver sees no GPU; check nvidia-smi and CUDA_VISIBLE_DEVICES";
+    if (count == 0) throw NoGpuError();
+  } catch (const NoGpuError& error) {
+    answer.gpus.clear();
+    answer.reason = error.what();
   } catch (const DeviceError& error) {
     answer.gpus.clear();
     answer.reason = error.what();
+    answer.has_failed = true;
   }
   return answer;
 }

@@ -17,6 +17,7 @@ struct CudaDriver {
   std::string version;  // the newest CUDA version that the driver supports, e.g. "13.0"; empty without a driver
   std::vector<VisibleGpu> gpus;  // in CUDA's order
   std::string reason;            // why there is no GPU; empty if there is one
+  bool has_failed = false;       // whether the reason is a fault of the driver, so that there may well be a GPU
 };
 
 // Starts the driver, so a process that forks later must not call it.

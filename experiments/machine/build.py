@@ -11,6 +11,8 @@ from typing import Any
 
 
 SCHEMA_VERSION = 1
+# This exceeds the time limits of the questions about the GPU (runner/cli/gpu_survey.cpp).
+_LIST_SECONDS = 270
 # What `prl train` takes where an option is not given: the coordinates of the matrix.
 _DEFAULTS = {"collect": "serial", "inference": "workers", "agreement": "none", "schedule": "lock-step"}
 # A training loads LibTorch only with one of these words. The last three name files, which may hold the others.
@@ -32,6 +34,7 @@ class Build:
     modes: tuple[dict[str, Any], ...] = ()  # the rows of the runner's table; earlier releases list none
     gpus: tuple[str, ...] = ()  # the names of those that the driver shows
     cuda_reason: str = ""  # why --device cuda cannot train prl's own networks; empty if it can, or the runner does not say
+    driver_failed: bool = False  # whether `cuda_reason` is a fault of NVIDIA's driver, which then shows no GPUs
 
     @property
     def usable_cores(self) -> int:
@@ -108,7 +111,7 @@ def describe_build(program: Path) -> Build:
         raise BuildError(f"{program} is missing: run `make build` first, or name another build")
     try:
         answer = subprocess.run(
-            [str(program.resolve()), "list", "--json"], capture_output=True, text=True, timeout=60, check=True
+            [str(program.resolve()), "list", "--json"], capture_output=True, text=True, timeout=_LIST_SECONDS, check=True
         )
         data = json.loads(answer.stdout)
         if data["schema_version"] != SCHEMA_VERSION:
@@ -119,7 +122,8 @@ def describe_build(program: Path) -> Build:
         modes = tuple(data.get("modes", ()))
         cuda = gpu.get("cuda", {})
         gpus = tuple(device["name"] for device in cuda.get("gpus", ()))
-        build = Build(program.resolve(), data["build"], data["machine"], cells, *reasons, modes, gpus, cuda.get("reason", ""))
+        obstacle = cuda.get("reason", ""), cuda.get("driver_failed", False)
+        build = Build(program.resolve(), data["build"], data["machine"], cells, *reasons, modes, gpus, *obstacle)
         build.identity()
     except (OSError, subprocess.SubprocessError, ValueError, KeyError) as error:
         raise BuildError(f"`{program} list --json` gave no description of its build ({error!r}): rebuild it") from error

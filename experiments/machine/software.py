@@ -49,7 +49,7 @@ def missing_torch(build: Build | None = None, options: Mapping[str, str] | None 
 
 def missing_gpu(build: Build, options: Mapping[str, str]) -> str:
     """Why a row on the GPU cannot run here, or ''. Unlike one with `only_with_gpu`, the row stays on the page."""
-    return build.cuda_reason if build.gpus else NO_GPU
+    return build.cuda_reason if build.gpus or build.driver_failed else NO_GPU
 
 
 def missing_stable_baselines(build: Build, options: Mapping[str, str]) -> str:

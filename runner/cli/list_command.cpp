@@ -7,15 +7,14 @@
 #include <string_view>
 
 #include "device/platform/cuda_device.hpp"
-#include "device/platform/cuda_driver.hpp"
 #include "envs/mujoco/tasks.hpp"
 #include "envs/multi_agent/simple_spread.hpp"
 #include "envs/registry.hpp"
 #include "envs/tabular/registry.hpp"
 #include "runner/cli/commands.hpp"
+#include "runner/cli/gpu_survey.hpp"
 #include "runner/cli/train_options.hpp"
 #include "runner/config/cell_matrix.hpp"
-#include "runner/config/learner_choice.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
@@ -130,35 +129,6 @@ Json modes_json() {
                     {"schedule", name_of(row.schedule)},
                     {"collect", places}});
   }
-  return json;
-}
-
-// Only a machine with a GPU is worth loading LibTorch for.
-std::string why_no_device_option(const CudaDriver& driver) {
-  return driver.gpus.empty() ? driver.reason : why_no_torch_gpu();
-}
-
-Json device_option_json() {
-  const CudaDriver driver = ask_cuda_driver();
-  Json gpus = Json::array();
-  for (const VisibleGpu& gpu : driver.gpus) {
-    gpus.push_back({{"name", gpu.name}, {"capability", gpu.capability}, {"memory_bytes", gpu.memory_bytes}});
-  }
-  return {{"reason", why_no_device_option(driver)}, {"driver", driver.version}, {"gpus", gpus}};
-}
-
-Json gpu_json() {
-  const CudaDeviceAnswer answer = find_cuda_device();
-  Json json = {{"device", nullptr}, {"reason", answer.reason}, {"learner_reason", answer.reason}};
-  if (const std::optional<CudaDevice>& device = answer.device) {
-    json["device"] = {{"name", device->name},
-                      {"capability", device->capability},
-                      {"driver", device->driver},
-                      {"multiprocessors", device->multiprocessors},
-                      {"memory_bytes", device->memory_bytes}};
-    json["learner_reason"] = why_no_torch_gpu();
-  }
-  json["cuda"] = device_option_json();
   return json;
 }
 
@@ -316,20 +286,22 @@ void print_known_names() {
 }
 
 void print_gpu() {
-  const CudaDeviceAnswer answer = find_cuda_device();
+  const Json survey = survey_gpus();
+  const auto text = [](const Json& json, const char* key) { return json.at(key).get<std::string>(); };
+  const auto mebibytes = [](const Json& gpu) { return gpu.at("memory_bytes").get<std::size_t>() >> 20; };
   const std::string_view toolkit = cuda_toolkit_version();
   fmt::print("\nGPU kernels: {}\n", toolkit.empty() ? "none in this build" : fmt::format("of CUDA {}", toolkit));
-  if (answer.device) {
-    fmt::print("  {}, compute capability {}, driver for CUDA {}, {} MiB\n", answer.device->name,
-               answer.device->capability, answer.device->driver, answer.device->memory_bytes >> 20);
+  if (const Json& device = survey.at("device"); !device.is_null()) {
+    fmt::print("  {}, compute capability {}, driver for CUDA {}, {} MiB\n", text(device, "name"),
+               text(device, "capability"), text(device, "driver"), mebibytes(device));
   } else {
-    fmt::print("  {}\n", answer.reason);
+    fmt::print("  {}\n", text(survey, "reason"));
   }
-  const CudaDriver driver = ask_cuda_driver();
-  const std::string obstacle = why_no_device_option(driver);
+  const std::string obstacle = text(survey.at("cuda"), "reason");
   fmt::print("--device cuda: {}\n", obstacle.empty() ? "available" : obstacle);
-  for (std::size_t number = 0; number < driver.gpus.size(); ++number) {
-    fmt::print("  cuda:{}  {}, {} MiB\n", number, driver.gpus[number].name, driver.gpus[number].memory_bytes >> 20);
+  const Json& gpus = survey.at("cuda").at("gpus");
+  for (std::size_t number = 0; number < gpus.size(); ++number) {
+    fmt::print("  cuda:{}  {}, {} MiB\n", number, text(gpus[number], "name"), mebibytes(gpus[number]));
   }
 }
 
@@ -370,7 +342,7 @@ int run_list(const ListOptions& options) {
   const Json json = {{"schema_version", kSchemaVersion},
                      {"build", build_json()},
                      {"machine", machine_json(describe_machine())},
-                     {"gpu", gpu_json()},
+                     {"gpu", survey_gpus()},
                      {"environments", environments_json()},
                      {"mujoco_environments", mujoco_json()},
                      {"presets", presets_json()},

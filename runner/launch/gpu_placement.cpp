@@ -1,22 +1,18 @@
 #include "runner/launch/gpu_placement.hpp"
 
 #include <fmt/format.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
 #include <cmath>
 #include <cstdlib>
 #include <sstream>
-#include <system_error>
 
 #include "algorithms/tensor/torch_library.hpp"
 #include "core/process/warning.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/platform/cuda_driver.hpp"
 #include "runner/config/learner_choice.hpp"
+#include "runner/process/child_answer.hpp"
 #include "runner/process/mpi_job.hpp"
 
 namespace prl {
@@ -24,6 +20,8 @@ namespace {
 
 constexpr const char* kTrialPlace = "PRL_TRIAL_PLACE";
 constexpr const char* kVisibleDevices = "CUDA_VISIBLE_DEVICES";
+// A training has no use without its GPU, so it waits even for a very slow disk.
+constexpr std::chrono::minutes kGpuAnswerLimit{15};
 
 // A process among those of its host that want a GPU.
 struct LocalRank {
@@ -50,30 +48,9 @@ LocalRank local_rank_of(const RunConfiguration& c, const ModeDescriptor& mode) {
   return {trial.index * learners + launched_rank_on_host(), trial.count * learners};
 }
 
-// The driver reads its variables once and starts a thread, and a process that has done so cannot fork workers.
-std::string answer_of_child(std::string (*question)()) {
-  std::array<int, 2> ends{};
-  const pid_t child = pipe(ends.data()) == 0 ? fork() : -1;
-  if (child < 0)
-    throw std::system_error(errno, std::generic_category(), "no process could be started to look for a GPU");
-  if (child == 0) {
-    const std::string answer = question();
-    _exit(write(ends[1], answer.data(), answer.size()) < 0 ? 1 : 0);
-  }
-  close(ends[1]);
-  int status = 0;
-  // An answer is one line, which fits the pipe.
-  while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
-  std::array<char, 4096> answer{};
-  const ssize_t size = read(ends[0], answer.data(), answer.size());
-  close(ends[0]);
-  if (status != 0 || size < 0) throw DeviceError("the process that looked for a GPU has failed: check nvidia-smi");
-  return {answer.data(), static_cast<std::size_t>(size)};
-}
-
 int count_visible_gpus() {
-  return std::stoi(answer_of_child([] { return std::to_string(ask_cuda_driver().gpus.size()); }));
+  const auto question = [] { return std::to_string(ask_cuda_driver().gpus.size()); };
+  return std::stoi(answer_of_child("the NVIDIA driver", kGpuAnswerLimit, question));
 }
 
 // A list that the user or Slurm has set may hold numbers or UUIDs.
@@ -132,7 +109,7 @@ std::string why_no_visible_gpu() { return ask_cuda_driver().reason; }
 // A module's interpreter has a PyTorch of its own, and checks that by itself.
 void require_learner_on_gpu(const RunConfiguration& c, bool forks_later) {
   const auto question = c.network.module != nullptr ? why_no_visible_gpu : why_no_torch_gpu;
-  const std::string obstacle = forks_later ? answer_of_child(question) : question();
+  const std::string obstacle = forks_later ? answer_of_child("the learner", kGpuAnswerLimit, question) : question();
   if (obstacle.empty()) return;
   const char* const remedy =
       c.checkpoint.resume.empty() ? "" : "; to resume a GPU's checkpoint on the CPU, give --device cpu";

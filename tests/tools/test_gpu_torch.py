@@ -76,6 +76,14 @@ def test_without_a_gpu_nothing_is_installed_or_said(make, tmp_path):
     assert "MEASURING" in output and "GPU" not in output
 
 
+@pytest.mark.parametrize(("fault", "cause"), [("803", "803"), ("-1", "crashed")])
+def test_a_broken_driver_is_named_and_costs_neither_the_results_nor_a_large_download(make, tmp_path, fault, cause):
+    output = make(PRL_STAND_IN_FAULT=fault)
+    assert output.index(cause) < output.index("MEASURING") and not installations(tmp_path)
+    make(goal="build", PRL_STAND_IN_FAULT=fault)
+    assert "+cpu" in installations(tmp_path)[0]
+
+
 @pytest.mark.parametrize(
     "obstacle",
     [
