@@ -81,7 +81,7 @@ build_dir := $(if $(filter release,$(PRESET)),build,build-$(PRESET))
 python := .venv/bin/python
 # Two make commands may run side by side, as in .ci/run, but two builds in one folder would damage each other.
 one_build_at_a_time := flock $(build_dir)/build.lock
-ninja := $(one_build_at_a_time) ninja -C $(build_dir) $(NINJA_ARGS)
+ninja := $(one_build_at_a_time) tools/run_ninja.sh $(build_dir) $(NINJA_ARGS)
 setup_log := build/setup.log
 packages := build/packages.stamp
 python_packages := .venv/requirements.stamp .venv/import-path.stamp
@@ -311,7 +311,8 @@ peer_settings :=
 $(build_dir)/configure-arguments: export configure_arguments = $(CURDIR) $(cmake_options)
 $(build_dir)/configure-arguments: FORCE
 	@mkdir -p $(build_dir)
-	@current="$$configure_arguments $$(tools/find_nvcc.sh)"; cmp -s $@ <<<"$$current" || printf '%s\n' "$$current" >$@
+	@current="$$configure_arguments $$(tools/find_nvcc.sh)$${CUDAHOSTCXX:+ $$CUDAHOSTCXX}"; \
+	  cmp -s $@ <<<"$$current" || printf '%s\n' "$$current" >$@
 
 $(build_dir)/configured.stamp: $(build_dir)/configure-arguments CMakePresets.json $(libtorch) \
                                | $(packages) $(python_packages)

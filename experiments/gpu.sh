@@ -16,7 +16,7 @@
 #   CUDACXX, CXX, CMAKE_ARGS, JOBS   as for make
 #
 # It needs GCC 11, CMake 3.25, Ninja or make, and python3, but no other package of the suite. The kernels also need nvcc 12.
-# Without that, it checks only LibTorch's learners. Without a device it prints 'not run: no CUDA device'.
+# If they do not build, it checks only LibTorch's learners. Without a device it prints 'not run: no CUDA device'.
 # The exit status is 1 if a check fails, or if the first part or the study does not finish.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -82,13 +82,15 @@ fi
 
 first_program=gpu_kernels
 parts=(--kernels "$build/gpu_kernels")
-if [ -n "$why_no_kernels" ]; then
-  [ -n "$torch" ] || stop "$why_no_kernels. LibTorch's learners need no kernels, but a torch that computes on the GPU (docs/gpu.md)"
-  echo "gpu.sh: left out: the kernels and their study, as $why_no_kernels" >&2
+omit_kernels() { # REASON
+  [ -n "$torch" ] || stop "$1. LibTorch's learners need no kernels, but a torch that computes on the GPU (docs/gpu.md)"
+  echo "gpu.sh: left out: the kernels and their study, as $1" >&2
+  cuda=OFF
   first_program=gpu_learning
   parts=()
   prl=
-fi
+}
+[ -z "$why_no_kernels" ] || omit_kernels "$why_no_kernels"
 
 generator='Unix Makefiles'
 go_on=(-k)
@@ -100,22 +102,35 @@ fi
 mkdir -p "$build" "$results"
 rm -f "$build/gpu_learning"
 read -ra further_arguments <<<"${CMAKE_ARGS:-}"
-echo "gpu.sh: configuring $build"
-if ! cmake --fresh -S . -B "$build" -G "$generator" -DCMAKE_BUILD_TYPE=Release -DPRL_ONLY_KERNELS=ON -DPRL_CUDA="$cuda" \
-  -DPRL_TORCH_PACKAGE="${torch% *}" -DCMAKE_CXX_FLAGS="${torch##* }" -DCMAKE_CUDA_FLAGS="${torch##* }" \
-  "${further_arguments[@]}" >"$build/configure.log" 2>&1; then
-  grep -A 40 'CMake Error' "$build/configure.log" >&2 || tail -n 20 "$build/configure.log" >&2
-  stop "the build could not be configured"
-fi
-grep 'GPU kernels:' "$build/configure.log" || true
 
-# All targets are built together, since one file of kernels takes longest. A failure of LibTorch's learner does not stop the kernels.
-echo "gpu.sh: building with $jobs jobs, which takes some minutes"
-cmake --build "$build" --parallel "$jobs" -- "${go_on[@]}" 2>&1 | tee "$build/build.log" || true
-if ! cmake --build "$build" --parallel "$jobs" --target "$first_program" >>"$build/build.log" 2>&1; then
-  tail -n 20 "$build/build.log" >&2
-  stop "the build failed"
+# Sets `fault` to the reason if the first program could not be built.
+configure_and_build() {
+  fault=
+  echo "gpu.sh: configuring $build"
+  if ! cmake --fresh -S . -B "$build" -G "$generator" -DCMAKE_BUILD_TYPE=Release -DPRL_ONLY_KERNELS=ON -DPRL_CUDA="$cuda" \
+    -DPRL_TORCH_PACKAGE="${torch% *}" -DCMAKE_CXX_FLAGS="${torch##* }" -DCMAKE_CUDA_FLAGS="${torch##* }" \
+    "${further_arguments[@]}" >"$build/configure.log" 2>&1; then
+    grep -A 40 'CMake Error' "$build/configure.log" >&2 || tail -n 20 "$build/configure.log" >&2
+    fault="the build could not be configured"
+    return
+  fi
+  grep 'GPU kernels:' "$build/configure.log" || true
+
+  # All targets are built together, since one file of kernels takes longest. A failure of LibTorch's learner does not stop the kernels.
+  echo "gpu.sh: building with $jobs jobs, which takes some minutes"
+  cmake --build "$build" --parallel "$jobs" -- "${go_on[@]}" 2>&1 | tee "$build/build.log" || true
+  if ! cmake --build "$build" --parallel "$jobs" --target "$first_program" >>"$build/build.log" 2>&1; then
+    tail -n 20 "$build/build.log" >&2
+    fault="the build failed"
+  fi
+}
+
+configure_and_build
+if [ -n "$fault" ] && [ "$cuda" = ON ] && [ "$place" != host ]; then
+  omit_kernels "$fault with this nvcc, for the reason above"
+  configure_and_build
 fi
+[ -z "$fault" ] || stop "$fault"
 
 if [ -z "$torch" ]; then
   echo "gpu.sh: left out: LibTorch's learner, as $python has no torch that computes on the GPU" >&2

@@ -7,6 +7,7 @@ sources were ever compiled here takes seconds: paths below the sources count rel
 from __future__ import annotations
 
 import subprocess
+import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -17,6 +18,8 @@ from benchmarks.regress.revisions import ROOT, short_commit
 PRESET = "release"
 FOLDER = ROOT / "build" / "regress"  # worktrees and logs
 STEADY_LOOPS = "benchmarks/steady/steady_loops"
+_RUN_NINJA = ROOT / "tools" / "run_ninja.sh"
+_SHOWN_LINES = 30  # of a failed build's log
 
 
 @dataclass(frozen=True)
@@ -69,7 +72,7 @@ def build_side(side: Side, setting: BuildSetting, programs: Sequence[str] | None
     present = [program for program in wanted if program in known]
     if not present:
         raise BenchmarkError(f"the {side.title}, {short_commit(side.commit)}, has none of the programs {', '.join(wanted)}")
-    _run(side, "build", ["ninja", "-C", str(side.build), "-j", str(setting.jobs), *present])
+    _run(side, "build", [str(_RUN_NINJA), str(side.build), "-j", str(setting.jobs), *present])
 
 
 def _is_measured(program: str) -> bool:
@@ -127,6 +130,8 @@ def _run(side: Side, what: str, command: Sequence[str]) -> None:
             raise BenchmarkError(f"{command[0]} is missing: run `make prerequisites`") from error
     if status != 0:
         lines = side.log.read_text(encoding="utf-8", errors="replace").splitlines()
+        # On a CI runner, the log vanishes with the machine.
+        print(*lines[-_SHOWN_LINES:], sep="\n", file=sys.stderr)
         said = next((line.strip() for line in lines if "error" in line.lower()), f"exit status {status}")
         raise BenchmarkError(
             f"the {side.title}, {short_commit(side.commit)}, does not {what}: {said[:160]}; the whole output is in {side.log}"

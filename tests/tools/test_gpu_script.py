@@ -156,6 +156,18 @@ def test_without_nvcc_libtorchs_learners_are_checked_and_packed(checkout):
     write_report(archive, checkout / "report")
 
 
+@pytest.mark.parametrize("failing", ["-DPRL_CUDA=ON", "--target gpu_kernels"])
+def test_an_nvcc_that_fails_is_no_worse_than_none(checkout, failing):
+    script(checkout / "bin/cmake", f'case "$*" in *"{failing}"*) echo "version 11.5"; exit 1 ;; esac\n{CMAKE}')
+    script(checkout / "bin/python3", f'[ "$1" != - ] || exec echo /torch -DABI\nexec {sys.executable} -S "$@"')
+    context = {"context": {"device": "Scripted GPU", "compiler": "12", "num_cpus": 4}}
+    program_of(checkout, [context, CHECK], name="gpu_learning")
+    done = run_script(checkout, "out")
+    assert done.returncode == 0 and "11.5" in done.stderr, done.stderr
+    assert packed_document(checkout / "out/gpu/packed.tar.xz")["benchmarks"] == [CHECK]
+    assert run_script(checkout, "out", GPU_KERNELS="host").returncode == 1
+
+
 def test_without_a_device_nothing_is_written(checkout):
     script(checkout / "programs/gpu_kernels", "echo 'not run: no CUDA device' >&2; exit 3")
     done = run_script(checkout, "out")
