@@ -28,6 +28,8 @@ configure() {
   mkdir state n1 n2 tmp tmp/n1 tmp/n2
   (umask 077 && head -c 1024 /dev/urandom >key)
   printf '%s\n' "127.0.0.1 localhost" "192.0.2.1 login" "192.0.2.11 n1" "192.0.2.12 n2" >hosts
+  # The plugin for cgroup v2 needs D-Bus, which a container lacks. No other setting here uses control groups.
+  echo CgroupPlugin=cgroup/v1 >cgroup.conf
   cat >slurm.conf <<END
 ClusterName=test
 SlurmctldHost=login

@@ -133,6 +133,7 @@ apt update || echo "setup: apt-get update reported errors (see $log); going on w
 check_versions # A fresh machine had no package lists until now.
 if ! apt install --no-install-recommends "${missing[@]}"; then
   reason=$(tail -c "+$((log_start_bytes + 1))" "$log" | grep '^E: ' | tail -n 1 || true)
+  tail -c "+$((log_start_bytes + 1))" "$log" | tail -n 20 >&2
   echo "setup: apt-get could not install the packages: ${reason:-no reason given}; the whole output is in $log" >&2
   exit 1
 fi

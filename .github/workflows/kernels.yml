@@ -37,3 +37,12 @@ jobs:
           GPU_KERNELS: host
         shell: bash -el {0}
         run: experiments/gpu.sh
+
+      - name: Keep the logs of a failure
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: logs
+          path: |
+            build*/*.log
+          if-no-files-found: ignore

@@ -54,3 +54,12 @@ jobs:
 
       - name: Run the benchmarks of two ranks
         run: make bench FILTER='/mpi.*(workers|members|ranks):2\b'
+
+      - name: Keep the logs of a failure
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: logs
+          path: |
+            build*/*.log
+          if-no-files-found: ignore

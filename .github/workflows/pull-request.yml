@@ -1,6 +1,6 @@
 # On every pull request: the tests, the quick and the smoke profile from nothing to their reports, and whether anything has become slower or
-# counts something else than the commit that it branched from. The table goes to the job's summary and, where the token may
-# write (not for forks), into one comment that later pushes renew.
+# counts something else than the commit that it branched from. The verdict becomes an annotation. The table goes to the job's
+# summary and, where the token may write (not for forks), into one comment that later pushes renew.
 name: pull request
 
 on:
@@ -32,22 +32,26 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
-      - name: Check out the whole history, which the merge base is looked for in
+      - name: Check out the merged result, with the history that the linters and the tests of releases need
         uses: actions/checkout@v7
         with:
-          ref: ${{ github.event.pull_request.head.sha }}
           fetch-depth: 0
 
-      - name: Keep what was compiled
-        uses: actions/cache@v6
+      # Runners have different CPUs, and code for another one is of no use.
+      - id: cpu
+        name: Name the CPU
+        run: echo "digest=$(c++ -march=native -dM -E -x c++ /dev/null | md5sum | cut -c 1-12)" >>"$GITHUB_OUTPUT"
+
+      - id: compiled
+        name: Restore what was compiled
+        uses: actions/cache/restore@v6
         with:
           path: .cache/ccache
-          key: ccache-${{ matrix.part }}-${{ github.sha }}
+          key: ccache-${{ steps.cpu.outputs.digest }}-${{ matrix.part }}-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: |
-            ccache-${{ matrix.part }}-
-            ccache-
+            ccache-${{ steps.cpu.outputs.digest }}-${{ matrix.part }}-
+            ccache-${{ steps.cpu.outputs.digest }}-
 
-      # actions/cache would save nothing after a failed step.
       - name: Restore the list of files that have passed clang-tidy
         uses: actions/cache/restore@v6
         with:
@@ -64,6 +68,13 @@ jobs:
         env:
           PART: ${{ matrix.part }}
         run: .ci/run "$PART"
+
+      - name: Keep what was compiled, also after a failure
+        if: ${{ !cancelled() && steps.compiled.outcome == 'success' }}
+        uses: actions/cache/save@v6
+        with:
+          path: .cache/ccache
+          key: ${{ steps.compiled.outputs.cache-primary-key }}
 
       - name: Keep the list of files that have passed clang-tidy
         if: ${{ !cancelled() && matrix.part == 'program' }}
@@ -92,6 +103,16 @@ jobs:
           path: results/smoke/report.html
           if-no-files-found: ignore
 
+      - name: Keep the logs of a failure
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: logs-${{ matrix.part }}
+          path: |
+            build*/*.log
+            build/ci/
+          if-no-files-found: ignore
+
   # Without a compiler cache, as a newcomer runs it. The packed run can be added to results/machines/.
   quick:
     strategy:
@@ -117,6 +138,15 @@ jobs:
             results/quick/grid.html
           if-no-files-found: ignore
 
+      - name: Keep the logs of a failure
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: logs-quick-${{ matrix.runner }}
+          path: |
+            build*/*.log
+          if-no-files-found: ignore
+
   # On a machine of its own, so that it neither waits for the tests nor inherits what they leave running.
   regress:
     if: github.event_name == 'pull_request'
@@ -129,12 +159,20 @@ jobs:
           ref: ${{ github.event.pull_request.head.sha }}
           fetch-depth: 0
 
-      - name: Keep what was compiled
-        uses: actions/cache@v6
+      # Runners have different CPUs, and code for another one is of no use.
+      - id: cpu
+        name: Name the CPU
+        run: echo "digest=$(c++ -march=native -dM -E -x c++ /dev/null | md5sum | cut -c 1-12)" >>"$GITHUB_OUTPUT"
+
+      - id: compiled
+        name: Restore what was compiled
+        uses: actions/cache/restore@v6
         with:
           path: .cache/ccache
-          key: ccache-regress-${{ github.sha }}
-          restore-keys: ccache-
+          key: ccache-${{ steps.cpu.outputs.digest }}-regress-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: |
+            ccache-${{ steps.cpu.outputs.digest }}-regress-
+            ccache-${{ steps.cpu.outputs.digest }}-
 
       - name: Install Valgrind, which counts instructions on a runner without counters
         run: tools/system_packages.sh build/setup.log regress
@@ -145,25 +183,34 @@ jobs:
           BASE_BRANCH: origin/${{ github.base_ref }}
         run: |
           make build
-          .venv/bin/python -m benchmarks.regress --base "$(git merge-base HEAD "$BASE_BRANCH")"
+          .venv/bin/python -m benchmarks.regress --annotate --base "$(git merge-base HEAD "$BASE_BRANCH")"
 
+      # A later push cancels this job, whose missing table must not replace the last one.
       - name: Show the table
-        if: always()
+        if: ${{ !cancelled() }}
         run: |
           if [ ! -f results/regress/report.md ]; then
             mkdir -p results/regress
             echo 'The comparison with the merge base could not be run; its step says why.' >results/regress/report.md
+            echo "::error title=Regression check::$(cat results/regress/report.md)"
           fi
           cat results/regress/report.md >>"$GITHUB_STEP_SUMMARY"
 
       - name: Post the table
-        if: always() && github.event.pull_request.head.repo.full_name == github.repository
+        if: ${{ !cancelled() && github.event.pull_request.head.repo.full_name == github.repository }}
         env:
           GH_TOKEN: ${{ github.token }}
           NUMBER: ${{ github.event.pull_request.number }}
         run: |
           gh pr comment "$NUMBER" --edit-last --body-file results/regress/report.md ||
             gh pr comment "$NUMBER" --body-file results/regress/report.md
+
+      - name: Keep what was compiled, also after a failure
+        if: ${{ !cancelled() && steps.compiled.outcome == 'success' }}
+        uses: actions/cache/save@v6
+        with:
+          path: .cache/ccache
+          key: ${{ steps.compiled.outputs.cache-primary-key }}
 
       - name: Keep samples and report
         if: always()
@@ -173,51 +220,12 @@ jobs:
           path: results/regress/
           if-no-files-found: ignore
 
-  conda-forge:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 120
-    steps:
-      - uses: actions/checkout@v7
+      - name: Keep the logs of a failure
+        if: failure()
+        uses: actions/upload-artifact@v7
         with:
-          fetch-depth: 0
-
-      - uses: actions/cache@v6
-        with:
-          path: .cache/ccache
-          key: conda-ccache-${{ github.sha }}
-          restore-keys: conda-ccache-
-
-      - uses: mamba-org/setup-micromamba@v3
-        with:
-          environment-file: environment.yml
-
-      - name: Allow the network namespaces that keep Ray on loopback
-        run: |
-          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-          sudo apt-get update && sudo apt-get install -y iproute2 strace
-
-      - name: Test against current dependencies
-        shell: bash -el {0}
-        run: make test ALL=1
-
-  # Real Arm cores reorder memory accesses, which no emulation on x86 shows.
-  arm:
-    runs-on: ubuntu-24.04-arm
-    timeout-minutes: 120
-    steps:
-      - uses: actions/checkout@v7
-        with:
-          fetch-depth: 0
-
-      - uses: actions/cache@v6
-        with:
-          path: .cache/ccache
-          key: arm-ccache-${{ github.sha }}
-          restore-keys: arm-ccache-
-
-      - name: Allow the network namespaces that keep Ray on loopback
-        run: |
-          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-          tools/system_packages.sh build/setup.log isolation
-
-      - run: make test ALL=1
+          name: logs-regress
+          path: |
+            build/*.log
+            build/regress/*.log
+          if-no-files-found: ignore

@@ -25,3 +25,11 @@ jobs:
       - name: Randomise addresses no more than the sanitizers can map
         run: sudo sysctl vm.mmap_rnd_bits=28
       - run: tools/sanitize.sh ${{ matrix.preset }}
+      - name: Keep the logs of a failure
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: logs-${{ matrix.preset }}
+          path: |
+            build*/*.log
+          if-no-files-found: ignore

@@ -30,6 +30,14 @@ jobs:
       - uses: actions/upload-pages-artifact@v5
         with:
           path: build/site
+      - name: Keep the logs of a failure
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: logs
+          path: |
+            build*/*.log
+          if-no-files-found: ignore
 
   publish:
     needs: build

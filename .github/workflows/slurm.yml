@@ -36,3 +36,11 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - run: make build
       - run: tools/slurm_cluster.sh
+      - name: Keep the logs of a failure
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: logs
+          path: |
+            build*/*.log
+          if-no-files-found: ignore

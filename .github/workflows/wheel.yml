@@ -29,6 +29,14 @@ jobs:
         with:
           name: wheel
           path: dist/*.whl
+      - name: Keep the logs of a failure
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: logs
+          path: |
+            build*/*.log
+          if-no-files-found: ignore
 
   try:
     needs: build

@@ -70,6 +70,7 @@ def parse_arguments(words: list[str] | None = None) -> argparse.Namespace:
         help="let these rows be slower; * matches any text; may be repeated",
     )
     parser.add_argument("--strict", action="store_true", help="exit with 1 if a row stays undecided")
+    parser.add_argument("--annotate", action="store_true", help="also print the verdict as an annotation of GitHub Actions")
     parser.add_argument("--no-counts", action="store_true", help="times alone: no counts, memory or learning")
     parser.add_argument("--counts-only", action="store_true", help="counts alone, against counts.json; builds nothing")
     parser.add_argument(
@@ -121,6 +122,7 @@ def request_of(arguments: argparse.Namespace) -> Request:
         accepted=[parse_acceptance(text) for text in arguments.accept],
         skip_same_code=thrifty,
         strict=arguments.strict,
+        annotate=arguments.annotate,
     )
 
 

@@ -11,6 +11,7 @@ from statistics import median
 from typing import Any
 
 from benchmarks.programs import BenchmarkError
+from benchmarks.regress.annotations import verdict_annotation
 from benchmarks.regress.batches import Batches, MeasureSetting, run_batches, shared_drift
 from benchmarks.regress.building import FOLDER, STEADY_LOOPS, BuildSetting, Side, build_side
 from benchmarks.regress.counting import count_side, count_tree
@@ -54,6 +55,7 @@ class Request:
     accepted: Sequence[Intention] = ()
     skip_same_code: bool = False
     strict: bool = False  # whether an undecided row fails the check
+    annotate: bool = False  # whether the verdict is also printed for GitHub Actions
 
 
 def say(text: str) -> None:
@@ -289,6 +291,11 @@ def without_new(rows: list[CountRow]) -> tuple[list[CountRow], int]:
     return shown, len(rows) - len(shown)
 
 
+def _annotate(request: Request, outcome: Outcome) -> None:
+    if request.annotate and (line := verdict_annotation(outcome)):
+        print(line, flush=True)
+
+
 def check_counts(request: Request) -> bool:
     """Counts alone, of a build that is there, against what the tree declares. Raises BenchmarkError."""
     expected = read_expected()
@@ -297,6 +304,7 @@ def check_counts(request: Request) -> bool:
     notes = [f"{new} counts are not in counts.json yet: declare them with --write-counts"] if new else []
     outcome = Outcome(None, request.measure.threshold, rows, len(counted.counts), notes)
     print(as_text(outcome), flush=True)
+    _annotate(request, outcome)
     return outcome.red
 
 
@@ -315,4 +323,5 @@ def finish(request: Request, outcome: Outcome, check: Check) -> bool:
     write_record(record, check)
     write_whole(request.output / "report.md", as_markdown(outcome))
     print(f"\n{headline(outcome)}\n\n{as_text(outcome)}\nregress: samples and table in {request.output}", flush=True)
+    _annotate(request, outcome)
     return outcome.red

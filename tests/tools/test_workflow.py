@@ -41,8 +41,19 @@ def test_make_accepts_its_commands_and_they_cover_the_local_checks() -> None:
 
 def test_the_regression_check_accepts_its_options() -> None:
     for words in commands_of(".venv/bin/python -m benchmarks.regress"):
-        assert request_of(parse_arguments(words[3:])).base
+        request = request_of(parse_arguments(words[3:]))
+        assert request.base and request.annotate
 
 
 def test_nothing_that_a_contributor_wrote_becomes_part_of_a_command() -> None:
     assert not [step["name"] for step in steps() if "${{" in step.get("run", "")]
+
+
+def test_a_cancelled_job_posts_nothing() -> None:
+    posting = [step for step in steps() if "report.md" in step.get("run", "")]
+    assert posting and all("!cancelled()" in step["if"] for step in posting)
+
+
+def test_only_the_regression_check_takes_the_branch_in_place_of_the_merge() -> None:
+    jobs = yaml.safe_load(WORKFLOW.read_text())["jobs"]
+    assert [name for name, job in jobs.items() if "ref" in job["steps"][0].get("with", {})] == ["regress"]
