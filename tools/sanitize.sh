@@ -12,7 +12,8 @@ mapfile -t programs < <(find tests/parallel tests/runner -name '*_test.cpp' -pri
 names=$(IFS='|' && echo "${programs[*]}")
 jobs=${JOBS:-$(tools/jobs.sh)}
 (($#)) || set -- asan-ubsan tsan
-export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1 TSAN_OPTIONS=halt_on_error=1:ignore_noninstrumented_modules=1
+export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
+export TSAN_OPTIONS="halt_on_error=1:suppressions='$PWD/tools/tsan_suppressions.txt'"
 
 for preset; do
   make prl PRESET="$preset"
