@@ -87,16 +87,17 @@ def test_the_same_command_resumes_a_folder(tmp_path, name):
             assert record["parameters_digest"] == old[key]["parameters_digest"], key
 
 
-def test_the_quick_run_of_74091d9e_keeps_its_values_and_columns(tmp_path, monkeypatch):
+@pytest.mark.parametrize("release", ["74091d9e", "fdc62739"])
+def test_a_quick_run_keeps_its_values_and_columns(tmp_path, monkeypatch, release):
     monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)
-    records = RELEASE.with_name("74091d9e") / "quick.tar.xz"
+    records = RELEASE.with_name(release) / "quick.tar.xz"
     released = json.loads(lzma.decompress(records.with_name("values.json.xz").read_bytes()))[records.name]
     write_report(records, tmp_path)
     today = {name: row["value"] for name, row in estimates_in(tmp_path).items()}
     assert released and released.keys() <= today.keys()
     assert {name for name, value in released.items() if today[name] != pytest.approx(value)} == set()
-    changed = changed_headers(tmp_path, records.name, "74091d9e")
+    changed = changed_headers(tmp_path, records.name, release)
     # Every release writes this file only if a check fails.
     if not any(row["faults"] for row in estimates_in(tmp_path).values()):
-        changed.pop("report/failed_checks.csv")
+        changed.pop("report/failed_checks.csv", None)
     assert changed == {}
