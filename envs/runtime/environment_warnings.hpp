@@ -14,7 +14,7 @@
 
 namespace prl {
 
-// The kinds of warning. python/prl/env_host/warn.py mirrors the first six and those from kUnknownAutoreset on.
+// The kinds of warning. python/prl/env_host/warn.py mirrors those that Python raises.
 enum class WarningKind : std::uint8_t {
   kLostPrecision,
   kGlobalRandom,
@@ -36,8 +36,9 @@ enum class WarningKind : std::uint8_t {
   kSlowExit,
   kFailedClose,
   kSharedVariable,
+  kIdenticalAgents,
 };
-inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kSharedVariable) + 1;
+inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kIdenticalAgents) + 1;
 
 class EnvironmentWarnings {
  public:

@@ -18,6 +18,7 @@ class Kind(IntEnum):
     DEAD_AGENT_REWARD = 3
     MISSING_INFO = 4
     EMPTY_MASK = 5
+    CLIPPED_ACTIONS = 9
     UNKNOWN_AUTORESET = 11
     LATE_MASK = 12
     EARLY_RANDOM = 13
@@ -27,6 +28,7 @@ class Kind(IntEnum):
     SLOW_EXIT = 17
     FAILED_CLOSE = 18
     SHARED_VARIABLE = 19
+    IDENTICAL_AGENTS = 20
 
 
 unsent: list[tuple[Kind, str]] = []

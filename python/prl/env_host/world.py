@@ -11,6 +11,7 @@ from numpy.typing import NDArray
 
 from prl.env_host import padding
 from prl.env_host.actions import action_size, head_of, reader_of
+from prl.env_host.agent_watch import AgentWatch
 from prl.env_host.errors import ContractError
 from prl.env_host.fields import Fields
 from prl.env_host.infos import AgentInfos
@@ -65,6 +66,9 @@ class World:
         self._active: list[int] = []
         self._done: set[Any] = set()  # agents that have ended and are still listed
         self._last_infos: dict[Any, Any] = {}
+        clips = environment is not self.unwrapped and isinstance(self.agent_actions, spaces.Box) and not rescale
+        own_boxes = [self.unwrapped.action_space(agent) for agent in self.agents] if clips else []
+        self._watch = AgentWatch(self.agents, own_boxes)
 
     def truncated_an_agent(self) -> bool:
         """Whether the last step truncated an agent. The world's own flag says only that no agent is left."""
@@ -87,6 +91,7 @@ class World:
     def step(self, rows: NDArray[np.float32]) -> tuple[NDArray[np.float32], float, bool, bool, Any]:
         actions = self._read_actions(rows)
         acted = self._active
+        self._watch.see(self._slots[:, :REWARD], rows, acted)
         result = self._environment.step({self.agents[i]: actions[i] for i in acted})
         observations, rewards, terminations, truncations, infos = result
         self._slots.fill(0)
