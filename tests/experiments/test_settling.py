@@ -9,7 +9,6 @@ from small_task import FinishedChild, small_task
 
 from experiments.planning.study import load_study
 from experiments.reproduce import execute
-from experiments.running.progress import Progress
 from experiments.running.settling import BUDGET_SECONDS
 from plots.records import load_records
 
@@ -75,8 +74,8 @@ def test_an_interrupted_batch_is_finished_before_the_claim_is_judged_again(tmp_p
 
 
 def test_the_estimate_and_the_countdown_include_the_further_runs(tmp_path, capsys, monkeypatch):
-    # A log with a line for each run shows every step of the countdown.
-    monkeypatch.setattr("experiments.reproduce.Progress", lambda left, **_: Progress(left))
+    # The log reports the progress once a minute. The stand-in's runs take no time, so that interval is shortened too.
+    monkeypatch.setattr("experiments.running.progress._LOG_SECONDS", 0.0)
     runs, _ = settle(tmp_path, firm_from=6)
     minutes, seconds, countdown = re.search(r"(\d+):(\d+) to go(.*)", capsys.readouterr().out, re.DOTALL).groups()
     assert 60 * int(minutes) + int(seconds) > BUDGET_SECONDS

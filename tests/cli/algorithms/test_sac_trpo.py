@@ -1,5 +1,6 @@
 """SAC, TRPO, gSDE and multi-agent PPO as runs: equal bits across modes and resumes, learning, bytes, bad input."""
 
+import statistics
 import subprocess
 import sys
 
@@ -69,6 +70,20 @@ def test_a_saved_policy_acts_as_it_did(tmp_path, rule):
 def test_presets_learn(tmp_path, options, target):
     assert run(["train", *options.split(), "--final-episodes", "50", "--record", "r.json"], tmp_path).status == 0
     assert read_json(tmp_path / "r.json")["final_evaluation"]["mean"] > target
+
+
+def test_asynchronous_sac_learns(tmp_path):
+    """What one run learns depends on its timing, so the median of five seeds must reach the target."""
+    options = "--algorithm sac --preset fast --steps 8000 --collect threads --workers 2 --schedule async"
+    returns = []
+    for seed in range(1, 6):
+        outcome = run(f"train {options} --seed {seed} --final-episodes 50 --record r.json".split(), tmp_path)
+        assert outcome.status == 0
+        returns.append(read_json(tmp_path / "r.json")["final_evaluation"]["mean"])
+        # Three successes settle the median, whatever the other seeds earn.
+        if sum(value > -250 for value in returns) == 3:
+            break
+    assert statistics.median(returns) > -250
 
 
 def test_the_noise_of_gsde_is_clipped_before_it_costs_anything(tmp_path):
