@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Mapping
 from typing import Any
@@ -50,6 +51,37 @@ def train_freq_in_steps(train_freq: Any, options: Mapping[str, Any]) -> int | No
             if task and task[1] in _EPISODE_STEPS and not options.keys() & {"max_episode_steps", "env_arg"}:
                 return episodes * _EPISODE_STEPS[task[1]]
     return None
+
+
+def _stored_settings(checkpoint: str) -> dict[str, Any]:
+    """The settings in the header of a checkpoint (runner/io/checkpoint_file.hpp). The program reports a bad file."""
+    try:
+        with open(checkpoint, "rb") as file:
+            header_bytes = int(file.readline(100).split()[1])
+            return dict(json.loads(file.read(header_bytes))["settings"])
+    except (OSError, ValueError, LookupError, TypeError, OverflowError, MemoryError):
+        return {}
+
+
+def left_out_earlier(algorithm: str, settings: Mapping[str, Any], options: Mapping[str, Any]) -> list[str]:
+    """The keywords that are now converted or refused, but that a resumed run's release left out with a warning."""
+    if "resume" not in options or "learner_from" in options:
+        return []
+    stored = _stored_settings(options["resume"])
+    if not stored:
+        return []
+    keys = []
+    if "episode" in str(settings.get("train_freq")).lower() and "train_freq" not in options:
+        steps = train_freq_in_steps(settings["train_freq"], options)
+        if steps is None or stored.get("/steps_per_round") != steps * stored.get("/environments", 1):
+            keys.append("train_freq")
+    optimiser = str(settings.get("optimizer_class"))
+    if algorithm == "a2c" and re.search(r"\bAdam\b", optimiser):
+        if stored.get("/hyperparameters/optimiser") != "adam":
+            keys.append("optimizer_class")
+    elif settings.get("optimizer_class") is not None and not re.search("(?i)adam|rmsprop", optimiser):
+        keys.append("optimizer_class")
+    return keys
 
 
 def check_left_out(key: str, settings: Mapping[str, Any]) -> None:

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from prl.sb3_gaps import check_left_out, remedy, train_freq_in_steps
+from prl.sb3_gaps import check_left_out, left_out_earlier, remedy, train_freq_in_steps
 
 _NUMBER = r"[-+]?(\d[\d_]*\.?\d*|\.\d+)([eE][-+]?\d+)?"
 _LEFT_OUT = "cannot be expressed, and is left out"
@@ -120,7 +120,7 @@ def _options(keyword: Keyword, value: Any) -> tuple[dict[str, str], str]:
         return (layers, "") if (layers := _layers(value)) else ({}, _LEFT_OUT)
     value, annealed = _schedule(value) if keyword.schedule else (value, False)
     text = _text(keyword.name, value)
-    # The program warns of target_kl itself, since it must also check the epochs.
+    # The program warns of target_kl itself, and says what its absence means for the epochs.
     if keyword.only is not None and keyword.name != "target_kl":
         return {}, "" if text in keyword.only else _LEFT_OUT
     if text in (None, "{}"):
@@ -148,6 +148,11 @@ def translated(
     known, flat = keywords_of(algorithm), dict(_flat(settings))
     options: dict[str, str] = {}
     warnings = []
+    for key in left_out_earlier(algorithm, flat, beside):
+        del flat[key]
+        warnings.append(
+            f"{key} is left out: the resumed run keeps its stored settings, although a new run would differ"
+        )
     arguments = flat.get("optimizer_kwargs")
     like_tensorflow = "RMSpropTFLike" in str(flat.get("optimizer_class")) and algorithm == "a2c"
     if like_tensorflow and isinstance(arguments, Mapping) and list(arguments) == ["eps"]:

@@ -9,6 +9,8 @@
 
 #include "algorithms/networks/network_setting.hpp"
 #include "runner/cli/add_option.hpp"
+#include "runner/cli/soft_target.hpp"
+#include "runner/cli/stored_settings.hpp"
 #include "runner/cli/train_options.hpp"
 #include "runner/config/sb3_keywords.hpp"
 #include "runner/config/validation_parts.hpp"
@@ -21,7 +23,6 @@ constexpr long kLargestCount = 1'000'000'000;
 constexpr double kExplorationFraction = 0.1;
 constexpr int kStepsOfTrpo = 2048;
 constexpr int kStepsAndBatchOfRecurrentPpo = 128;
-constexpr int kEpochsOfPpo = 10;
 
 int checked(const char* option, long value, long least = 1) {
   if (value >= least && value <= kLargestCount) return static_cast<int>(value);
@@ -69,7 +70,6 @@ class Translation {
       if (!text || equal("none") || std::ranges::any_of(*keyword.only, equal)) continue;
       warnings_.push_back(fmt::format("{} {:.60} cannot be expressed for {}, and is left out{}", keyword.name, *text,
                                       options_.algorithm, way_on(keyword.name)));
-      if (keyword.name == "target_kl") refuse_unlimited_epochs();
     }
     for (const auto& [name, text] : sb3_.unsupported) refuse({option_name(name).c_str()});
   }
@@ -109,12 +109,7 @@ class Translation {
                                             : name == "MlpPolicy" || name == "MultiInputPolicy";
     if (name.ends_with("LstmPolicy")) {
       set("--policy", "recurrent", std::string("lstm"));
-      if (std::exchange(given<bool>("sde"), std::nullopt) == true) {
-        // Under gSDE this is the deviation of each feature's weight, which is far smaller than that of an action.
-        given<float>("initial_log_std").reset();
-        warnings_.push_back("use_sde cannot be expressed with an LSTM, and is left out with its log_std_init" +
-                            way_on("use_sde"));
-      }
+      if (std::exchange(given<bool>("sde"), std::nullopt) == true) leave_out_sde();
       warnings_.push_back(fmt::format(
           "policy {}: prl's LSTM stands behind the hidden layers and is as wide as the last of them", name));
     } else if (!same) {
@@ -254,25 +249,35 @@ class Translation {
     return std::get<std::optional<Value>>(options_.settings.try_emplace(setting, std::optional<Value>()).first->second);
   }
 
-  // Beside target_kl, more epochs than the default are an upper limit that a round is not meant to reach.
-  void refuse_unlimited_epochs() {
-    const int epochs = given<int>("epochs").value_or(0);
-    require(epochs <= kEpochsOfPpo || !options_.base.checkpoint.resume.empty(),
-            fmt::format("prl's PPO has no target_kl to end its {} epochs early: give --target-kl none to make them "
-                        "all, or --n-epochs {} or fewer, or {}",
-                        epochs, kEpochsOfPpo, kMeasureOwnTrainer));
+  // Under gSDE, log_std_init is the deviation of each feature's weight, which is far smaller than that of an action.
+  void leave_out_sde() {
+    std::optional<float>& log_std = given<float>("initial_log_std");
+    const bool was_kept = log_std && *log_std != preset_.network.initial_log_std &&
+                          log_std == stored_setting(options_.base.checkpoint, "initial_log_std");
+    warnings_.push_back(fmt::format("use_sde cannot be expressed with an LSTM, and is left out{}{}",
+                                    was_kept ? "" : " with its log_std_init", way_on("use_sde")));
+    if (was_kept) {
+      warnings_.push_back(kept_setting_warning("initial_log_std", *log_std));
+    } else {
+      log_std.reset();
+    }
   }
 
   // Stable-Baselines3 moves SAC's targets in a round's updates 0, n, 2n and so on. prl moves them in every update.
   void sac_target(const SacSetting& preset, int steps) {
     const int interval = checked("--target-update-interval", sb3_.target_update_interval.value_or(1));
-    const bool has_saved_tau = !options_.base.checkpoint.resume.empty() && !options_.written.contains("--tau");
     std::optional<float>& tau = given<float>("tau");
     const float theirs = tau.value_or(preset.tau);
-    if (interval == 1 || (has_saved_tau && tau) || !(theirs >= 0.0F && theirs <= 1.0F)) return;
+    if (interval == 1 || !(theirs >= 0.0F && theirs <= 1.0F)) return;
     const auto each_step = static_cast<double>(given<float>("updates_per_step").value_or(preset.updates_per_step));
     const double updates = std::max(1.0, std::round(each_step * steps));
     const double moves = std::ceil(updates / interval);
+    // This tau comes from the checkpoint, or the release that wrote the checkpoint left the interval out.
+    if (stored_setting(options_.base.checkpoint, "tau") == theirs) {
+      const bool is_unconverted = options_.written.contains("--tau") || theirs == preset.tau;
+      if (is_unconverted && moves < updates) warnings_.push_back(kept_setting_warning("tau", theirs));
+      return;
+    }
     require(theirs < 1.0F || moves == updates,
             "sac moves its targets in every update, so tau 1 would leave it without any: give a --tau like 0.005 in "
             "place of --target-update-interval");
@@ -395,6 +400,7 @@ void translate_sb3_options(const RulePreset& preset, TrainOptions& options, std:
   translation.batch();
   translation.entropy();
   translation.target_entropy();
+  settle_soft_target(preset, options, warnings);
   translation.updates();
 }
 

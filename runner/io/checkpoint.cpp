@@ -111,7 +111,13 @@ Json options_json(const RunConfiguration& c) {
 
 Json header_of(const RunConfiguration& c, const RunStart& reached) {
   const EnvironmentInfo info = environment_of(c).info();
-  return {{"settings", defining_settings(c)},
+  Json settings = defining_settings(c);
+  // The command of such a run may have a --tau that was left out, and the next restart must accept it too.
+  if (c.checkpoint.resumed && c.checkpoint.resumed->predates_soft_target() && c.checkpoint.learner_from.empty()) {
+    settings.erase("/hyperparameters/tau");
+    settings.erase("/hyperparameters/polyak_steps");
+  }
+  return {{"settings", settings},
           {"observation_parts", info.observation_parts},
           {"action_space", info.action_space},
           {"options", options_json(c)},
@@ -169,11 +175,10 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(opt
   bool extended = false;
   bool same_source = false;
   bool same_module = false;
-  bool predates_soft_target = false;
   file_.read_header([&](const Json& header) {
     const Json& settings = header.at("settings");
     extended = settings.value("/steps", 0L) < c.steps();
-    predates_soft_target = !settings.contains("/hyperparameters/tau");
+    predates_soft_target_ = !settings.contains("/hyperparameters/tau");
     same_source = same_environment(settings.value("/environment", ""), c.environment);
     const Json module = settings.value("/network", Json());
     same_module = module.is_string() && same_environment(module.get<std::string>(), c.module.name);
@@ -183,7 +188,7 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(opt
   });
   file_.check_settings(defining_settings(c), [&](const std::string& name) {
     if (same_module && name == "/network") return true;
-    if (predates_soft_target && (name.ends_with("/tau") || name.ends_with("/polyak_steps"))) return true;
+    if (predates_soft_target_ && (name.ends_with("/tau") || name.ends_with("/polyak_steps"))) return true;
     return (extended && name == "/steps") || (same_source && name == "/environment") || may_differ(name, use, c);
   });
   file_.read_header([this](const Json& header) {

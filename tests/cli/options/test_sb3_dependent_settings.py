@@ -3,7 +3,7 @@
 import checkpoint_file
 import numpy as np
 import pytest
-from program import read_json, run
+from program import read_json, run, train
 from test_sb3_differential import model_of, program, record_of, sb3, torch, updates_in  # noqa: F401
 
 import prl
@@ -68,7 +68,6 @@ def test_episodes_of_a_fixed_length_give_the_librarys_updates(tmp_path):
     [
         ({"algorithm": "dqn", "train_freq": (1, "episode")}, {"train_freq": 20}),
         ({"algorithm": "dqn", "train_freq": (1, "episode"), "gradient_steps": 8}, {"gradient_steps": -1}),
-        ({"n_epochs": 80, "target_kl": 0.01}, {"target_kl": "none"}),
         ({"learning_rate": 0.1, "policy_kwargs": {"optimizer_class": torch.optim.SGD}}, {"learning_rate": None}),
     ],
 )
@@ -77,6 +76,13 @@ def test_a_pair_that_cannot_be_converted_is_refused(keywords, way_on):
     with pytest.raises(prl.Error, match="--command"):
         prl.train(**small, **keywords)
     assert prl.train(**small, **keywords | way_on)["counts"]["rounds"] == 1
+
+
+@pytest.mark.parametrize("epochs", ["--n_epochs 20", "--update-epochs 16"])
+def test_target_kl_is_left_out_beside_any_number_of_epochs(tmp_path, epochs):
+    record = train(tmp_path, "--env CartPole-v1 --target_kl 0.03 --rounds 1", epochs)
+    assert record["configuration"]["hyperparameters"]["epochs"] == int(epochs.split()[1])
+    assert any("target_kl" in warning for warning in record["warnings"])
 
 
 def test_the_deviation_of_gsde_is_left_out_with_it():
