@@ -33,6 +33,23 @@ std::vector<std::vector<EpisodeRange>> deal_episodes(EpisodeRange episodes, cons
   return batches;
 }
 
+// A table's episodes are cut after this many steps if they have been seen to end by themselves after the usual limit.
+constexpr int kLongestSelfEndedEpisode = 20'000;
+
+// What play() is asked, apart from the episodes.
+struct PlayedPolicy {
+  const NetworkLayout& layout;
+  const float* parameters = nullptr;
+  std::uint64_t seed = 0;
+  EvaluationAction mode = EvaluationAction::kMean;
+  const std::atomic<bool>* stop = nullptr;
+};
+
+struct LimitedEpisodes {
+  PlayedEpisodes played;  // empty after a failure
+  bool any_cut = false;
+};
+
 using CauseHash = std::atomic<std::size_t>;
 
 // The hash lies in memory that forked workers share.
@@ -75,7 +92,7 @@ class SimulatorEntry final : public EnvironmentEntry {
   PlayedEpisodes play(const NetworkLayout& layout, const float* parameters, EpisodeRange episodes, std::uint64_t seed,
                       EvaluationAction mode, const std::atomic<bool>& stop) const override {
     try {
-      return play_batches(layout, parameters, episodes, seed, mode, &stop);
+      return play_to_their_ends({layout, parameters, seed, mode, &stop}, episodes);
     } catch (const EnvironmentStopped&) {
       return {};
     } catch (const EnvironmentError& error) {
@@ -103,25 +120,55 @@ class SimulatorEntry final : public EnvironmentEntry {
     next_number_.store(std::max(next_number_.load(), setting.exploration.environments));
   }
 
-  PlayedEpisodes play_batches(const NetworkLayout& layout, const float* parameters, EpisodeRange episodes,
-                              std::uint64_t seed, EvaluationAction mode, const std::atomic<bool>* stop) const {
+  PlayedEpisodes play_to_their_ends(const PlayedPolicy& policy, EpisodeRange episodes) const {
+    EvaluationSimulators simulators = take_idle();
+    if (simulators.empty()) simulators = start_simulators(std::min(episodes.count, kEvaluationBatch), *policy.stop);
+    int longest = longest_episode();
+    LimitedEpisodes result = play_batches(policy, simulators, episodes, longest);
+    // The built-in tasks, whose state prl can save, have no late end.
+    const bool may_end_later = longest == kLongestTableEpisode && context_.backend.info.state_bytes == 0;
+    if (result.any_cut && may_end_later && cut_episode_ends_later(policy, simulators)) {
+      longest = kLongestSelfEndedEpisode;
+      result = play_batches(policy, simulators, episodes, longest);
+    }
+    if (result.played.returns.empty()) return {};
+    if (result.any_cut) warn_of_cut_episode(longest);
+    const std::lock_guard lock(mutex_);
+    idle_.push_back(std::move(simulators));
+    return result.played;
+  }
+
+  // Tells a long episode from a walk in a circle. Every part of an evaluation tries the same episodes, so all agree.
+  bool cut_episode_ends_later(const PlayedPolicy& policy, const EvaluationSimulators& simulators) const {
+    const auto is_cut = [&](int episode, int longest) {
+      const LimitedEpisodes result = play_batches(policy, simulators, {episode, 1}, longest);
+      if (result.played.returns.empty()) throw EnvironmentStopped();  // its failure has been told
+      return result.any_cut;
+    };
+    for (int episode = 0; episode < kEvaluationBatch; ++episode) {
+      if (is_cut(episode, kLongestTableEpisode)) return !is_cut(episode, kLongestSelfEndedEpisode);
+    }
+    return false;
+  }
+
+  LimitedEpisodes play_batches(const PlayedPolicy& policy, const EvaluationSimulators& simulators,
+                               EpisodeRange episodes, int longest) const {
     const EnvironmentInfo& info = context_.backend.info;
-    const bool limited = context_.backend.impose_time_limit || info.time_limit >= longest_episode();
+    const bool limited = context_.backend.impose_time_limit || info.time_limit >= longest;
     const SimulatorEnvSetting setting{.observation_size = info.step_observation_size(),
                                       .action_size = info.action_size(),
-                                      .time_limit = limited ? info.time_limit : longest_episode(),
+                                      .time_limit = limited ? info.time_limit : longest,
                                       .episodes = 1,
-                                      .seed = seed,
+                                      .seed = policy.seed,
                                       .purpose = RandomPurpose::kEvaluationReset,
-                                      .stop = &stop,
+                                      .stop = &policy.stop,
                                       .image_words = info.observation_size - info.fitted({}).vector_size()};
-    EvaluationSimulators simulators = take_idle();
-    if (simulators.empty()) simulators = start_simulators(std::min(episodes.count, kEvaluationBatch), *stop);
     const int keys = static_cast<int>(info.info_keys.size());
     PlayedEpisodes played{std::vector<double>(area(episodes.count, 1)), std::vector<double>(area(episodes.count, keys)),
                           std::vector<double>(area(episodes.count, info.agents))};
     const auto batches = deal_episodes(episodes, simulators);
     std::atomic<bool> failed{false};
+    std::atomic<bool> any_cut{false};
     // A simulator plays the same episodes in the same order, whichever thread drives it.
     const auto play_with = [&](int index) {
       const std::shared_ptr<Simulator>& simulator = simulators[static_cast<std::size_t>(index)];
@@ -129,10 +176,12 @@ class SimulatorEntry final : public EnvironmentEntry {
         if (failed.load()) return;
         SimulatorVectorEnv environments(simulator, setting, range.first, range.count);
         const int offset = range.first - episodes.first;
-        AgentReturnCounter counted(environments, layout, played.agent_returns.data() + area(offset, info.agents));
-        const std::vector<double> part = play_episodes(counted, layout, parameters, range, seed, mode, *stop);
+        AgentReturnCounter counted(environments, policy.layout,
+                                   played.agent_returns.data() + area(offset, info.agents));
+        const std::vector<double> part =
+            play_episodes(counted, policy.layout, policy.parameters, range, policy.seed, policy.mode, *policy.stop);
         if (part.empty()) throw EnvironmentStopped();
-        if (!limited && environments.reached_time_limit()) warn_of_cut_episode();
+        if (!limited && environments.reached_time_limit()) any_cut.store(true);
         std::ranges::copy(part, played.returns.begin() + offset);
         std::copy_n(simulator->arrays().infos, area(range.count, keys), played.infos.data() + area(offset, keys));
       }
@@ -147,9 +196,7 @@ class SimulatorEntry final : public EnvironmentEntry {
       }
     });
     if (failed.load()) return {};
-    const std::lock_guard lock(mutex_);
-    idle_.push_back(std::move(simulators));
-    return played;
+    return {std::move(played), any_cut.load()};
   }
 
   // Each thread starts one simulator at a time: simultaneous imports on one core would use up each other's time-out.
@@ -179,11 +226,13 @@ class SimulatorEntry final : public EnvironmentEntry {
     return info.table_states > 0 && info.time_limit == 0 ? kLongestTableEpisode : kLongestEvaluationEpisode;
   }
 
-  void warn_of_cut_episode() const {
+  void warn_of_cut_episode(int longest) const {
+    const bool is_table = context_.backend.info.table_states > 0;
+    const char* const cause = is_table ? ", as happens if a table has not learned enough and walks in a circle" : "";
     warnings()->raise(
         WarningKind::kCutEpisode,
-        fmt::format("an evaluation episode of {} was cut after {} steps; --max-episode-steps sets another limit",
-                    context_.backend.name, longest_episode()));
+        fmt::format("an evaluation episode of {} was cut after {} steps{}; --max-episode-steps sets another limit",
+                    context_.backend.name, longest, cause));
   }
 
   // Workers often fail alike, and one traceback is enough.

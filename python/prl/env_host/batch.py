@@ -9,13 +9,14 @@ from dataclasses import replace
 from time import perf_counter
 from typing import Any
 
+import numpy as np
 from gymnasium.spaces import Box
 
 from prl.env_host import inspection
 from prl.env_host.acting import StepAll
 from prl.env_host.actions import action_size, choices_of, head_of, reader_of
 from prl.env_host.description import Description
-from prl.env_host.errors import WRAP, ContractError
+from prl.env_host.errors import WRAP, ContractError, OutsideSpaceError
 from prl.env_host.generator_watch import GeneratorWatch
 from prl.env_host.global_random import LateUseWatch, OnTrial, seeded_reset, warn_of_global_draws
 from prl.env_host.infos import number_of
@@ -85,6 +86,7 @@ class Batch:
         self._read_actions = reader_of([each.action_space for each in environments], own)
         self._choices = choices_of([each.action_space for each in environments])
         self._choice_list = list(self._choices.values())
+        self.warnings: tuple[str, ...] = ()  # beside those of its inspection
         self._writers: list[Writer] = []
         self._native_step_all: StepAll | None = None
 
@@ -92,7 +94,8 @@ class Batch:
     def description(self) -> Description:
         first = self._environments[0]
         if not isinstance(first, World):
-            return self._found.description()
+            found = self._found.description()
+            return replace(found, warnings=found.warnings + self.warnings)
         return self._found.description(
             observation_size=first.agent_observation_size,
             action_space=first.agent_actions,
@@ -172,14 +175,18 @@ class Batch:
             observation, reward, terminated, truncated, info = result
         except (TypeError, ValueError):
             raise _step_error(result) from None
-        if (row := self._rows[i]) is None:
-            self._writers[i](observation)
-        else:
-            try:
-                row[:] = observation  # takes only float32 of the row's own shape
-            except (TypeError, ValueError, NotImplementedError):
-                self._rows[i] = None
+        try:
+            if (row := self._rows[i]) is None:
                 self._writers[i](observation)
+            else:
+                try:
+                    row[:] = observation  # takes only float32 of the row's own shape
+                except (TypeError, ValueError, NotImplementedError):
+                    self._rows[i] = None
+                    self._writers[i](observation)
+        except OutsideSpaceError:
+            if not np.all(terminated):
+                raise
         try:
             shared.rewards[i] = reward
         except TypeError:

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 
 import numpy as np
 
+from prl.env_host import unseeded_generators
 from prl.env_host.warn import Kind, warn
 
 # Both are Mersenne Twisters, whose state is a block of 624 words and a position in that block.
@@ -45,6 +46,7 @@ class ConstructorSeeds:
     def __init__(self, run_seed: int) -> None:
         self._run_seed = run_seed
         self._seeded_by_user: set[str] = set()
+        self.constructor_drew = False  # from a global generator, or from a new one without a seed
 
     @contextlib.contextmanager
     def importing(self) -> Iterator[None]:
@@ -66,8 +68,12 @@ class ConstructorSeeds:
         if "numpy.random" in unseeded:
             np.random.seed(seed)
         before = _states()
+        system_seeds_before = unseeded_generators.looks
         yield
-        for name in self._drawn_since(before):
+        drawn = self._drawn_since(before)
+        if drawn or unseeded_generators.looks > system_seeds_before:
+            self.constructor_drew = True
+        for name in drawn:
             if name in self._seeded_by_user:
                 warn(
                     Kind.EARLY_RANDOM,

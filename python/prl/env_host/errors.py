@@ -16,6 +16,10 @@ class ContractError(Exception):
     """The environment does not follow Gymnasium's interface, or prl cannot train on it. The message says it all."""
 
 
+class OutsideSpaceError(ContractError):
+    """An observation is no member of its space. A terminal one may be so, since nothing is learned from it."""
+
+
 def explain(error: BaseException) -> str:
     if isinstance(error, ContractError):
         return str(error)

@@ -158,6 +158,9 @@ class Factory:
         named = [one for one in self._parameters.values() if one.kind in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY)]
         return [one.name for one in named if one.default is one.empty and one.name not in self._given]
 
+    def takes_index(self) -> bool:
+        return self.names(INDEX) or any(name in _OTHER_INDICES for name in self._required())
+
     def call(self, index: int, **own: Any) -> Any:
         if self.names(INDEX):
             own[INDEX] = index

@@ -12,7 +12,7 @@ import numpy as np
 from gymnasium import spaces
 from numpy.typing import NDArray
 
-from prl.env_host.errors import ContractError
+from prl.env_host.errors import ContractError, OutsideSpaceError
 from prl.env_host.precision import PrecisionWatch
 from prl.env_host.tensors import host_array
 from prl.errors import MEASURE_OWN_TRAINER
@@ -31,7 +31,7 @@ def flat_size(space: Any) -> int:
 
 
 def mismatch(name: str, value: Any, space: Any) -> ContractError:
-    return ContractError(f"{name} is {' '.join(repr(value).split())[:200]}, which is not in its space {space}")
+    return OutsideSpaceError(f"{name} is {' '.join(repr(value).split())[:200]}, which is not in its space {space}")
 
 
 def _array_writer(space: Any, row: NDArray[np.float32], name: str) -> Writer:

@@ -6,6 +6,7 @@ numpy.ravel_multi_index. prl/table_rows.py numbers them in the same way.
 
 from __future__ import annotations
 
+import json
 import math
 from collections.abc import Callable, Sequence
 from typing import Any
@@ -28,6 +29,10 @@ def _is_mask(path: Path) -> bool:
     return bool(path) and path[0] in MASK_KEYS
 
 
+def _is_integer_box(path: Path, space: Any) -> bool:
+    return type(space) is spaces.Box and space.dtype.kind in "biu" and space.is_bounded() and not _is_mask(path)
+
+
 def _digits_of(path: Path, space: Any) -> list[range]:
     """The values that each number in an entry can take."""
     if type(space) is spaces.Discrete:
@@ -38,12 +43,20 @@ def _digits_of(path: Path, space: Any) -> list[range]:
     # Many environments declare their action mask as a Box.
     if type(space) is spaces.MultiBinary or (type(space) is spaces.Box and _is_mask(path)):
         return [range(2)] * math.prod(space.shape)
-    remedy = "give --algorithm dqn, or make it Discrete, MultiDiscrete or MultiBinary in a wrapper"
+    if _is_integer_box(path, space):
+        return [range(low, high + 1) for low, high in zip(space.low.ravel().tolist(), space.high.ravel().tolist())]
+    kind = type(space).__name__
+    remedy = "make it Discrete, MultiDiscrete or MultiBinary in a wrapper"
+    if type(space) is spaces.Box and space.dtype.kind == "f":
+        kind = "Box of floats"
+        remedy = "divide it into bins as gymnasium.wrappers.DiscretizeObservation does"
+    elif type(space) is spaces.Box:
+        kind = "Box without bounds"
+        remedy = "give it a finite low and high"
+    remedy = f"give --algorithm dqn, or {remedy}"
     if path:
-        remedy += f", or leave it out with --ignore-keys {key_of(path)}"
-    raise ContractError(
-        f"a table needs discrete observations, and {name_of(path)} is a {type(space).__name__}: {remedy}"
-    )
+        remedy += f"; if the policy does not need it, give --ignore-keys {key_of(path)}"
+    raise ContractError(f"a table needs discrete observations, and {name_of(path)} is a {kind}: {remedy}")
 
 
 def count_states(observed: Any, actions: Any, ignored: Sequence[str]) -> int:
@@ -54,15 +67,16 @@ def count_states(observed: Any, actions: Any, ignored: Sequence[str]) -> int:
             "give --algorithm ppo, or number the actions in a wrapper"
         )
     leaves = leaves_of(observed, ignored)
-    states = 1
-    for path, space in leaves:
-        states *= math.prod(len(digit) for digit in _digits_of(path, space))
-    if states * int(actions.n) <= MOST_CELLS:
+    # len() fails for a range as wide as an int64, and an image's states have too many digits to multiply them out.
+    counts = [digit.stop - digit.start for path, space in leaves for digit in _digits_of(path, space)]
+    magnitude = sum(map(math.log10, counts))
+    states = math.prod(counts) if magnitude < 15 else None
+    if states is not None and states * int(actions.n) <= MOST_CELLS:
         return states
     remedy = "give --algorithm dqn"
     if masks := [path[0] for path, _ in leaves if _is_mask(path)]:
         remedy += f", or keep the mask out of the state with --ignore-keys {masks[0]}, which still honours it"
-    shown = f"{states:,}" if states < 10**15 else f"about 1e{math.log10(states):.0f}"
+    shown = f"{states:,}" if states is not None else f"about 1e{magnitude:.0f}"
     raise ContractError(
         f"its table would have {shown} states of {actions.n} actions, and prl takes {MOST_CELLS:,} cells: {remedy}"
     )
@@ -97,9 +111,18 @@ class StateFields(Fields):
     def __init__(
         self, environment: Any, space: Any, images: str, ignored: Sequence[str], order: Sequence[Any] = ()
     ) -> None:
-        super().__init__(environment, space, images, ignored, order)
+        super().__init__(environment, space, "none", ignored, order)
         self.size = min(self.size, 1)
         self.space = space
+
+    def json(self) -> str:
+        described = json.loads(super().json())
+        for entry, part in zip(described, self.parts):
+            if _is_integer_box(part.path, part.space):
+                digits = _digits_of(part.path, part.space)
+                entry["counts"] = [len(digit) for digit in digits]
+                entry["start"] = [digit.start for digit in digits]
+        return json.dumps(described)
 
     def writer(self, row: NDArray[np.float32], whole: str = "the observation") -> Writer:
         readers = [(part.path, _entry_reader(part.path, part.space, name_of(part.path, whole))) for part in self.parts]

@@ -25,6 +25,7 @@ _MOST_LOOKS = 256
 places: dict[Any, str] = {}
 places_of_spaces: dict[Any, str] = {}
 _pauses: list[None] = []
+looks = 0  # how often the environment has asked the system for a seed, up to _MOST_LOOKS
 
 
 @contextlib.contextmanager
@@ -88,10 +89,9 @@ def start_noting() -> None:
     system_bits = getattr(module, "randbits", None)
     if system_bits is None:
         return
-    looks = 0
 
     def randbits(count: int) -> Any:
-        nonlocal looks
+        global looks
         caller = sys._getframe(1)
         if looks < _MOST_LOOKS and not _is_harmless(caller):
             looks += 1

@@ -15,7 +15,7 @@ from gymnasium import spaces
 from numpy.typing import NDArray
 
 from prl.env_host.actions import action_size, batch_reader_of
-from prl.env_host.errors import ContractError
+from prl.env_host.errors import ContractError, OutsideSpaceError
 from prl.env_host.fields import Part, Path, name_of, required_entry
 from prl.env_host.generator_watch import GeneratorWatch
 from prl.env_host.global_random import LateUseWatch
@@ -58,23 +58,27 @@ def _bytes_of(flags: Any) -> int:
     return int.from_bytes((flags if plain else np.asarray(flags, bool)).tobytes(), "little")
 
 
-def _members_writer(space: Any, writers: Sequence[Writer], name: str) -> Writer:
+def _members_writer(space: Any, writers: Sequence[Writer], name: str, is_terminal: Callable[[int], bool]) -> Writer:
     split = Splitter(space, len(writers))
 
     def write_each(values: Any) -> None:
         members = split(values)
         if len(members) != len(writers):
             raise ContractError(f"{name} has {len(members)} rows for {len(writers)} environments")
-        for write_one, value in zip(writers, members):
-            write_one(value)
+        for i, value in enumerate(members):
+            try:
+                writers[i](value)
+            except OutsideSpaceError:
+                if not is_terminal(i):
+                    raise
 
     return write_each
 
 
-def _rows_writer(part: Part, rows: NDArray[np.float32]) -> Writer:
+def _rows_writer(part: Part, rows: NDArray[np.float32], is_terminal: Callable[[int], bool]) -> Writer:
     own, name = rows[:, part.begin : part.end], name_of(part.path)
     if type(part.space) not in (spaces.Box, spaces.MultiBinary):
-        return _members_writer(part.space, [writer_of(part.space, row, name) for row in own], name)
+        return _members_writer(part.space, [writer_of(part.space, row, name) for row in own], name, is_terminal)
     target = part.image.view(own) if part.image else own.reshape(len(own), *part.space.shape)
     shape = target.shape
 
@@ -122,6 +126,7 @@ class VectorBatch:
         watched = members if isinstance(members, list) else [vector]
         self._watches = (LateUseWatch(), GeneratorWatch(watched), VariableWatch(watched))
         self._steps = 0
+        self._terminated = 0  # a byte for each member
         self._gives_tensors = False
         actions, method = vector.single_action_space, self._mask_method()
         self._found = found = Inspection(
@@ -174,13 +179,19 @@ class VectorBatch:
         self._writers: list[tuple[Path, Writer]]
         if isinstance(fields, StateFields):
             of_members = [fields.writer(row) for row in shared.observations]
-            self._writers = [((), _members_writer(fields.space, of_members, name_of(())))]
+            self._writers = [((), _members_writer(fields.space, of_members, name_of(()), self._is_terminal))]
         else:
-            self._writers = [(part.path, _rows_writer(part, shared.observations)) for part in fields.parts]
+            self._writers = [
+                (part.path, _rows_writer(part, shared.observations, self._is_terminal)) for part in fields.parts
+            ]
         self._final_writers = [fields.writer(row) for row in shared.final_observations]
         self._commands, self._rewards, self._ends = map(np.asarray, (shared.commands, shared.rewards, shared.ends))
         self._resetting = 0
         return shared
+
+    def _is_terminal(self, i: int) -> bool:
+        """Whether the member's observation is the last one of an episode that has terminated."""
+        return self._next_step and bool(self._terminated >> (8 * i) & 1)
 
     def run(self, shared: SharedBatch, again: Callable[[], int] = bool) -> None:
         """Carries out the shared commands, as Batch.run() does."""
@@ -208,6 +219,7 @@ class VectorBatch:
         self._gives_tensors = holds_tensor(result)
         observations, info = on_host(result)
         self._resetting, self._keys_of_reset = 0, set(member(info, 0) or ())
+        self._terminated = 0
         self._late_mask.after_reset(member(info, 0))
         self._observe(shared, observations, info, ())
 
@@ -248,6 +260,7 @@ class VectorBatch:
         stopped, cut_off = _bytes_of(terminated), _bytes_of(truncated)
         flags = stopped * TERMINATED | cut_off * TRUNCATED | self._resetting * (TERMINATED | GAME_GOES_ON | RESET_STEP)
         shared.ends[:] = flags.to_bytes(len(self._ends), "little")
+        self._terminated = stopped
         any_end = stopped | cut_off
         if any_end and not self._mode_known:
             self._learn_mode(member(info, int(np.argmax(np.logical_or(terminated, truncated)))))
@@ -290,7 +303,11 @@ class VectorBatch:
             return
         by_parts = isinstance(info, Mapping) and isinstance(info[key], (Mapping, tuple))
         observation = self._split(info[key])[i] if by_parts else own[key]
-        self._final_writers[i](observation)
+        try:
+            self._final_writers[i](observation)
+        except OutsideSpaceError:
+            if not shared.ends[i] & TERMINATED:
+                raise
         if masks := self._found.masks:
             mask = mask_in(observation if self._found.mask_source == "observation" else own.get("final_info"))
             masks.write(mask, shared.final_observations[i, -masks.size :], True)
