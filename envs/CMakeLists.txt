@@ -11,6 +11,7 @@ target_compile_options(prl_environment_loops INTERFACE
 add_library(prl_envs STATIC
   registry.cpp
   tabular/cliff_walking.cpp
+  tabular/episode_returns.cpp
   tabular/frozen_lake.cpp
   tabular/optimal_values.cpp
   tabular/random_mdp.cpp

@@ -57,10 +57,9 @@ constexpr const char* kTrainExamples =
 
 constexpr const char* kTabularExamples =
     "Examples:\n"
-    "  prl train --algorithm q-learning --env gym:Blackjack-v1 --workers auto\n"
-    "  prl train --algorithm sarsa --env CliffWalking-v1 --epsilon constant:0.2\n"
-    "  prl train --algorithm q-learning --env Taxi-v4 --collect threads --workers 2\n"
-    "  prl train --algorithm q-learning --env RandomMdp-S64-A8 --experience model\n"
+    "  prl train --algorithm q-learning --env Taxi-v4 --preset tuned --workers 2\n"
+    "  prl train --algorithm sarsa --env CliffWalking-v1 --preset tuned\n"
+    "  prl train --algorithm q-learning --env gym:FrozenLake-v1 --preset tuned\n"
     "A gym: or py: environment has the options of --experience rollouts --help.\n"
     "Ctrl-C stops a run and saves its record.";
 
@@ -199,17 +198,28 @@ bool has_option(Training training, const std::string& option) {
   return CommandLine(training).train->get_option_no_throw(option) != nullptr;
 }
 
+// Refuses the names that tutorials give to a table's settings, also in a --config file, with prl's own option.
+void refuse_names_of_tutorials(const std::vector<std::string>& arguments) {
+  const auto written = written_names(arguments);
+  const auto refuse = [&written](std::initializer_list<const char*> names, const char* remedy) {
+    for (const char* name : names) {
+      require(!written.contains(name), fmt::format("prl train has no option '{}' for a table: give {}", name, remedy));
+    }
+  };
+  refuse({"--learning-rate", "--alpha", "--lr"}, "--step-size, like 0.1");
+  refuse({"--episodes", "--n-episodes", "--num-episodes", "--max-episodes", "--total-episodes"},
+         "the run's length in --steps");
+  refuse({"--epsilon-decay", "--epsilon-start", "--epsilon-end", "--epsilon-min", "--min-epsilon", "--start-epsilon",
+          "--initial-epsilon", "--final-epsilon", "--exploration-fraction"},
+         "the whole schedule in --epsilon, like linear:1:0.1:50%");
+  refuse({"--discount", "--discount-factor"}, "--gamma");
+}
+
 // Why a table's training lacks an option that another kind of training has, or "" if none has it.
 std::string why_not_for_table(const std::string& option) {
-  if (option == "--learning-rate" || option == "--alpha" || option == "--lr") {
-    return fmt::format("prl train has no option '{}' for a table: give --step-size, like constant:0.1", option);
-  }
   if (option == "--episode-limit") return "a table from rollouts has no --episode-limit: give --max-episode-steps";
-  if (option == "--look-every") return "a table from rollouts has no --look-every: give --evaluate-every, in rounds";
   if (option == "--env-arg") return "--env-arg is for Python environments: give --env gym:ID or py:FILE:CALLABLE";
-  if (option == "--envs") return "the agents of a built-in task have no --envs: give --agents, or --experience rollouts";
   if (option == "--evaluate-every") return "the agents of a built-in task have no rounds: give --look-every, in steps";
-  if (option == "--agents") return "a table from rollouts has no --agents: give --envs";
   if (has_option(Training::kTableOfBuiltInTask, option)) return needs_built_in_task(option);
   if (has_option(Training::kTableFromRollouts, option)) {
     return fmt::format(
@@ -263,6 +273,12 @@ Training training_of(const std::vector<std::string>& arguments, bool is_spawned_
   return asks_for_rollouts(arguments) ? Training::kTableFromRollouts : Training::kTableOfBuiltInTask;
 }
 
+void announce_rollouts(const TrainOptions& options, const std::vector<std::string>& arguments) {
+  if (options.progress == ProgressStyle::kNone || !auto_implies_rollouts(arguments)) return;
+  const char* const defaults = options.base.preset.empty() ? ", and with another default --preset" : "";
+  fmt::print(stderr, "--workers auto learns from rollouts{}. Its table equals that of --experience rollouts.\n", defaults);
+}
+
 int run(std::vector<std::string> arguments) {
   if (arguments.size() == 1 && arguments.front() == "--version") {
     fmt::print("prl {} (commit {})\n", PRL_VERSION, build_json().at("commit").get<std::string>());
@@ -286,6 +302,7 @@ int run(std::vector<std::string> arguments) {
   const bool asks_for_help = !arguments.empty() && (arguments.front() == "-h" || arguments.front() == "--help");
   std::vector<std::string> words = arguments;
   const CLI::App& command = asks_for_help ? line.app : command_of(line.app, arguments);
+  if (training != Training::kNetwork && place.empty()) refuse_names_of_tutorials(arguments);
   if (!asks_for_help && place.empty()) words = from_all_sources(arguments, option_names(command));
   line.train_options.parsed_words = words;
   std::reverse(words.begin(), words.end());  // CLI11 takes them from the back.
@@ -309,6 +326,7 @@ int run(std::vector<std::string> arguments) {
   if (profiles && tabular) throw UsageError("this table has no steps to profile: give --experience rollouts");
   if (profiles) return run_profile(line.train_options);
   if (tabular && line.train->parsed()) return run_train_tabular(line.tabular_options, arguments);
+  if (training == Training::kTableFromRollouts && place.empty()) announce_rollouts(line.train_options, arguments);
   if (line.train->parsed()) return run_train(line.train_options, arguments);
   if (line.tune->parsed()) return run_tune(line.tune_options, arguments);
   if (line.evaluate->parsed()) return run_evaluate(line.evaluate_options);

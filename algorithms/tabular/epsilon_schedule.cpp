@@ -1,5 +1,6 @@
 #include "algorithms/tabular/epsilon_schedule.hpp"
 
+#include <cmath>
 #include <stdexcept>
 
 #include "algorithms/tabular/number_list.hpp"
@@ -20,7 +21,19 @@ EpsilonSchedule parse_epsilon(std::string_view text) {
     return {numbers[0], numbers[1], numbers[2]};
   }
   throw std::invalid_argument("epsilon '" + std::string(text) +
-                              "'; expected constant:E or linear:A:B:STEPS with E, A, B in [0, 1] and STEPS at least 1");
+                              "'; expected constant:E, linear:A:B:P%, total:A:B:STEPS or linear:A:B:STEPS with E, A, B "
+                              "in [0, 1], P above 0 and STEPS at least 1");
+}
+
+std::string for_each_agent(std::string_view text, double run_steps, int agents) {
+  const bool is_share = text.ends_with('%');
+  const auto numbers = is_share ? numbers_after(text.substr(0, text.size() - 1), "linear") : numbers_after(text, "total");
+  if (numbers.size() != 3 || !is_probability(numbers[0]) || !is_probability(numbers[1])) return std::string(text);
+  const double steps = is_share ? run_steps * numbers[2] / 100.0 : numbers[2];
+  constexpr double kMostSteps = 1e18;
+  if (!(steps > 0.0 && steps <= kMostSteps)) return std::string(text);
+  const auto steps_of_agent = static_cast<std::int64_t>(std::ceil(steps / std::max(1, agents)));
+  return "linear:" + shortest_text(numbers[0]) + ":" + shortest_text(numbers[1]) + ":" + std::to_string(steps_of_agent);
 }
 
 std::string to_string(const EpsilonSchedule& schedule) {

@@ -2,6 +2,11 @@
 //
 //   constant:E           E
 //   linear:A:B:STEPS     A + (B - A) min(t / STEPS, 1)
+//
+// Two further forms count the steps of all agents together. for_each_agent() turns them into the form above.
+//
+//   total:A:B:STEPS      reaches B after STEPS steps of the run
+//   linear:A:B:P%        reaches B after P % of the run's steps
 #pragma once
 
 #include <algorithm>
@@ -28,6 +33,9 @@ struct EpsilonSchedule {
 // Reads the above. Throws std::invalid_argument, one line, for anything else, for an epsilon outside [0, 1] and for
 // less than one step.
 EpsilonSchedule parse_epsilon(std::string_view text);
+
+// Rewrites a schedule by the run's steps as one by the steps of each of its agents. Any other text is returned as it is.
+std::string for_each_agent(std::string_view text, double run_steps, int agents);
 
 // What parse_epsilon reads back.
 std::string to_string(const EpsilonSchedule& schedule);

@@ -2,6 +2,7 @@
 #include <limits>
 
 #include "algorithms/descriptor.hpp"
+#include "algorithms/tabular/table_presets.hpp"
 #include "algorithms/temporal_difference/td_learner.hpp"
 
 namespace prl {
@@ -9,14 +10,20 @@ namespace {
 
 template <typename Setting>
 std::vector<RulePreset> table_presets(std::string_view /*environment*/, ActionKind /*actions*/) {
-  RulePreset preset;
-  preset.name = "table";
-  preset.description = "short rollouts, so that the acting table is at most 256 steps old";
-  preset.network.hidden.clear();
-  preset.setting = Setting{};
-  preset.steps_per_round = 256;
-  preset.environments = 16;
-  return {preset};
+  std::vector<RulePreset> presets;
+  for (const TablePreset& shared : kTablePresets) {
+    Setting setting;
+    setting.step_size = shared.step_size;
+    setting.epsilon = for_each_agent(shared.epsilon, static_cast<double>(shared.steps), 1);
+    RulePreset& preset = presets.emplace_back();
+    preset.name = shared.name;
+    preset.description = shared.description;
+    preset.network.hidden.clear();
+    preset.setting = setting;
+    preset.steps_per_round = kTableStepsPerRound;
+    preset.environments = 16;
+  }
+  return presets;
 }
 
 template <typename Setting>
@@ -42,8 +49,9 @@ Descriptor describe_table(std::string_view name, const Setting& setting) {
 
 std::vector<SettingField> fields_of(TdSetting& setting) {
   return {number_field("gamma", setting.gamma, 0.0, 1.0, "discount"),
-          schedule_field("step_size", setting.step_size, "constant:A, or power:W for 1/n^W at a pair's nth visit"),
-          schedule_field("epsilon", setting.epsilon, "constant:E, or linear:A:B:STEPS by the steps of the whole run")};
+          schedule_field("step_size", setting.step_size, "a constant, or power:W for 1/n^W at a pair's nth visit"),
+          schedule_field("epsilon", setting.epsilon,
+                         "a constant, or linear:A:B:STEPS by the run's steps, which may be a share like 50%")};
 }
 
 Descriptor describe(const TdQLearningSetting& setting) { return describe_table("q-learning", setting); }

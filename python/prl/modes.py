@@ -199,7 +199,7 @@ def flags_and_benchmarks() -> dict[str, tuple[str, str]]:
         flags = with_usual_spelling(mode_of(2 - row.spares_a_core, row.place, row.form).options)
         whole_round = f"ppo/round/{row.place}{_ENDINGS.get(row.form, '')}"
         modes[row.label] = flags, _OTHER_BENCHMARKS.get(row.name, whole_round)
-    return modes | {"auto": ("--workers auto", "")}
+    return modes | {"auto": ("--workers auto", "ppo/round/auto")}
 
 
 def names_table() -> str:

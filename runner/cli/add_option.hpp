@@ -59,7 +59,8 @@ CLI::Option* add_value(CLI::App& command, const std::string& option, Target& tar
   return added;
 }
 
-inline CLI::Option* add_collect_option(CLI::App& command, CollectMode& mode, const std::string& description) {
+template <typename Target>
+CLI::Option* add_collect_option(CLI::App& command, Target& mode, const std::string& description) {
   std::vector<std::pair<std::string, CollectMode>> by_name;
   for (const CollectMode known : kCollectModes) by_name.emplace_back(name_of(known), known);
   return add_choice<CollectMode>(command, "--collect", mode, by_name, description);

@@ -97,6 +97,18 @@ bool is_tabular(const std::string& algorithm) {
   return std::find(names.begin(), names.end(), known_spelling(algorithm, algorithm_names())) != names.end();
 }
 
+// Each runner of tables has one of --agents and --envs, and takes the other for it. Returns "" for any other command.
+std::string table_synonym(const Words& known) {
+  if (std::ranges::count(known, "--step-size") == 0) return "";
+  return std::ranges::count(known, "--agents") > 0 ? "--envs" : "--agents";
+}
+
+void replace_synonym(Words& words, const std::string& synonym) {
+  for (std::string& word : words) {
+    if (name_in(word) == synonym) word.replace(0, synonym.size(), synonym == "--envs" ? "--agents" : "--envs");
+  }
+}
+
 }  // namespace
 
 bool asks_for_table(const Words& arguments) {
@@ -125,13 +137,22 @@ bool names_table(const Words& parsed_words) {
   return is_tabular(algorithm);
 }
 
-Words from_all_sources(const Words& arguments, const Words& known) {
+bool auto_implies_rollouts(const Words& arguments) {
+  return plain_words(early_value(arguments, "workers")) == "auto" && early_value(arguments, "experience").empty() &&
+         early_value(arguments, "resume").empty() && !is_python_environment(early_value(arguments, "env"));
+}
+
+Words from_all_sources(const Words& arguments, const Words& options) {
+  Words known = options;
+  const std::string synonym = table_synonym(options);
+  if (!synonym.empty()) known.push_back(synonym);
   const Words typed = with_known_names(with_values_of_switches(arguments), known);
   Words words = {typed.front()};
   for (const auto& [name, value] : options_in(typed)) {
     if (name == "--config" && !value.empty()) append_source(words, options_from_toml(value, known));
   }
   append_source(words, std::span(typed).subspan(1));
+  if (!synonym.empty()) replace_synonym(words, synonym);
   read_resumed(typed, [&words](const Json& header) {
     const auto given = options_in(words);
     const Words resumed = resumed_options(header, {given.rbegin(), given.rend()});

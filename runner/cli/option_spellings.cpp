@@ -50,6 +50,9 @@ std::string usual_spelling(const std::string& option, const std::string& type, c
   if (type == "N|auto" && plain_words(text) == "auto") return "auto";
   if (type == "N" || type == "N|auto") return plain_count(text);
   if (type == "WIDTHS" || type == "ROUNDS") return plain_list(text);
+  double number = 0.0;
+  if (type == "SCHEDULE" && CLI::detail::lexical_cast(text, number) && !text.empty())
+    return "constant:" + plain_words(text);
   if (option == "--preset" || type == "COST" || type == "CODEC" || type == "SCHEDULE") return plain_words(text);
   return type.find('|') == std::string::npos ? text : known_spelling(text, CLI::detail::split(type, '|'));
 }

@@ -4,7 +4,9 @@
 #include <fmt/ranges.h>
 
 #include "core/policies/network_module.hpp"
+#include "envs/tabular/registry.hpp"
 #include "runner/cli/return_decimals.hpp"
+#include "runner/cli/table_advice.hpp"
 #include "runner/config/module_tensors.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/loop/target_return.hpp"
@@ -49,7 +51,7 @@ std::string target_text(const RunConfiguration& c, const TrainingResult& result)
 
 std::string network_text(const NetworkSpec& network) {
   if (network.is_table()) {
-    return fmt::format("{} states x {} actions{}", network.table_states, network.head_size,
+    return fmt::format("{} states x {} actions{}, learned from rollouts", network.table_states, network.head_size,
                        network.masked ? ", action masks" : "");
   }
   const NetworkLayout layout(network);
@@ -66,6 +68,18 @@ std::string network_text(const NetworkSpec& network) {
   return fmt::format("{} {} {}{}, {} parameters{}", encoder, widths,
                      network.activation == Activation::kTanh ? "tanh" : "ReLU", network.recurrent ? " + LSTM" : "",
                      layout.parameter_count, network.masked ? ", action masks" : "");
+}
+
+void print_optimum_of_table(const RunConfiguration& c, const TrainingResult& result) {
+  const auto* const sarsa = std::get_if<TdSarsaSetting>(&c.rule);
+  const float gamma = sarsa != nullptr ? sarsa->gamma : std::get<TdQLearningSetting>(c.rule).gamma;
+  print_optimum({.environment = c.environment,
+                 .q = result.parameters,
+                 .max_episode_steps = c.environment_options.max_episode_steps,
+                 .preset = c.preset,
+                 .gamma = static_cast<double>(gamma),
+                 .on_policy = sarsa != nullptr,
+                 .ended_early = result.interrupted || result.counted_rounds() < c.rounds});
 }
 
 // Whose time the shares divide, such as "8 processes" or "4 threads in 2 MPI ranks".
@@ -119,6 +133,7 @@ void print_summary(const RunConfiguration& configuration, const TrainingResult& 
   const std::string constants = c.network.module != nullptr ? names_of_constants(c.network.module->description()) : "";
   if (!constants.empty()) fmt::print("  constant    {}\n", constants);
   fmt::print("  return      {}\n", return_text(result));
+  if (c.network.is_table() && is_table_name(c.environment)) print_optimum_of_table(c, result);
   if (result.agent_evaluation) print_agent_returns(environment_of(c).info(), *result.agent_evaluation);
   if (const auto& target = c.evaluation.stop_at_return) {
     fmt::print("  target      {} {}\n", *target, target_text(c, result));

@@ -7,10 +7,34 @@
 #include "algorithms/tabular/epsilon_schedule.hpp"
 #include "algorithms/tabular/step_size.hpp"
 #include "runner/cli/shared_options.hpp"
+#include "runner/cli/table_advice.hpp"
+#include "runner/cli/tabular_options.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/tabular/tabular_configuration.hpp"
 
 namespace prl {
+namespace {
+
+// A preset's length and a schedule by the run's steps depend on other options, so they are set once all are parsed.
+void apply_table_preset(TrainOptions& options) {
+  const TablePreset& preset = options.base.preset.empty() ? kDefaultOfRollouts : table_preset(options.base.preset);
+  if (!options.steps && !options.rounds) options.steps = preset.steps;
+  const double steps_per_round = options.steps_per_round.value_or(kTableStepsPerRound);
+  const double steps =
+      options.steps ? static_cast<double>(*options.steps) : static_cast<double>(*options.rounds) * steps_per_round;
+  if (steps < 1.0 || steps > 1e18) return;  // configure() refuses that length
+
+  auto& epsilon = std::get<std::optional<std::string>>(options.settings.at("epsilon"));
+  epsilon = for_each_agent(epsilon.value_or(std::string(preset.epsilon)), steps, 1);
+  const EpsilonSchedule schedule = parse_option("--epsilon", *epsilon, parse_epsilon);
+  if (options.base.warmup_rounds > 0) return;  // a run that is only timed need not finish its schedule
+  const bool on_policy = options.algorithm == "sarsa";
+  if (const auto warning = unfinished_epsilon_warning(schedule, static_cast<long>(steps), 1, on_policy)) {
+    options.base.warnings.push_back(*warning);
+  }
+}
+
+}  // namespace
 
 std::string needs_built_in_task(const std::string& option) {
   return fmt::format(
@@ -25,9 +49,9 @@ void add_table_rollout_options(CLI::App& command, TrainOptions& options) {
   options.base.evaluation.final_episodes = of_agents.final_episodes;
   command.get_option("--algorithm")->description("q-learning or sarsa")->default_str("");
   command.get_option("--env")->capture_default_str();
-  command.get_option("--preset")->description("a table has one preset [table]");
-  command.get_option("--steps")->description(
-      fmt::format("environment steps, in whole rounds [{}]", kDefaultTableSteps));
+  command.get_option("--preset")->description(table_preset_help(kDefaultOfRollouts));
+  command.get_option("--steps")->description("environment steps, in whole rounds [the preset's]");
+  command.get_option("--envs")->description("environments of all workers together; also --agents");
   const auto only_rollouts = [](const CLI::results_t& given) {
     require(plain_words(given.back()) == "rollouts", needs_built_in_task("--experience " + given.back()));
     return true;
@@ -45,6 +69,9 @@ void add_table_rollout_options(CLI::App& command, TrainOptions& options) {
   }
   command.get_option("--collect")->type_name("serial|threads|processes|mpi");
   add_table_rule_options(command, options.settings);
+  add_value(command, "--look-every", options.look_every, "N", "steps between evaluations, rounded up to whole rounds")
+      ->group(kOutputGroup);
+  command.callback([&options] { apply_table_preset(options); });
 }
 
 void check_table_rollout_options(const TrainOptions& options) {
@@ -59,13 +86,14 @@ void check_table_rollout_options(const TrainOptions& options) {
     const auto* const text = std::get_if<std::optional<std::string>>(&given);
     if (text == nullptr || !text->has_value()) continue;
     if (name == "step_size") parse_option("--step-size", **text, parse_step_size);
-    if (name == "epsilon") parse_option("--epsilon", **text, parse_epsilon);
   }
 }
 
 void evaluate_table_for_target(const TrainOptions& options, RunConfiguration& configuration) {
-  if (!configuration.evaluation.stop_at_return || options.given.contains("--evaluate-every")) return;
-  const auto steps_between = static_cast<int>(TabularConfiguration().look_every);
+  const bool needs_default = configuration.evaluation.stop_at_return && !options.given.contains("--evaluate-every");
+  if (!options.look_every && !needs_default) return;
+  const int steps_between = options.look_every.value_or(static_cast<int>(TabularConfiguration().look_every));
+  require(steps_between >= 1, fmt::format("--look-every is {}: give a whole number of at least 1", steps_between));
   configuration.evaluation.every_rounds = (steps_between - 1) / configuration.steps_per_round + 1;
 }
 

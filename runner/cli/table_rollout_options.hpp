@@ -13,7 +13,7 @@ void add_table_rollout_options(CLI::App& command, TrainOptions& options);
 // Refuses unreadable schedules, and the modes that need gradients or a built-in task. Throws UsageError.
 void check_table_rollout_options(const TrainOptions& options);
 
-// --stop-at-return evaluates a table about as often as it does on a built-in task, unless --evaluate-every is given.
+// Turns --look-every into rounds. Without it or --evaluate-every, --stop-at-return evaluates as often as it does for agents.
 void evaluate_table_for_target(const TrainOptions& options, RunConfiguration& configuration);
 
 // The message for an option that only the agents of a built-in task have.

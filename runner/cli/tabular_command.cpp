@@ -5,14 +5,13 @@
 #include <cstdio>
 
 #include "core/process/warning.hpp"
-#include "envs/runtime/simulator_entry.hpp"
-#include "envs/tabular/registry.hpp"
 #include "parallel/host/topology.hpp"
 #include "parallel/transport/worker_died.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/contention_report.hpp"
 #include "runner/cli/memory_demand.hpp"
 #include "runner/cli/run_summary.hpp"
+#include "runner/cli/table_advice.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/launch/mpi_launch.hpp"
 #include "runner/loop/target_return.hpp"
@@ -26,12 +25,33 @@ namespace {
 
 constexpr double kSecondsBetweenLines = 5.0;
 
-void print_summary(const TabularConfiguration& c, const TabularResult& result) {
-  fmt::print(
-      "{} {} {} W={} {} {}: {} updates\n  throughput  {:.0f} updates/s\n  error       ||Q - Q*|| {:.3g} (largest |Q*| "
-      "{:.3g})",
-      name_of(c.setting.rule), c.environment, name_of(c.collect), c.workers, name_of(c.experience),
-      name_of(c.agreement), result.updates, result.updates_per_second(), result.error, result.goal.largest_value);
+void print_setting(const TabularConfiguration& c, const TabularResult& result) {
+  const std::string agreement = c.agreement == TableAgreement::kNone ? "" : " --agreement " + name_of(c.agreement);
+  fmt::print("{} {} {} W={}{}: {} updates\n", name_of(c.setting.rule), c.environment, name_of(c.collect), c.workers,
+             agreement, result.updates);
+  std::string source = "samples of the " + name_of(c.experience);
+  if (c.experience == Experience::kAgents) source = fmt::format("{} agent{}", c.agents, c.agents == 1 ? "" : "s");
+  fmt::print("  preset      {}: a table that learns from {}\n", c.preset, source);
+}
+
+void print_return(const TabularConfiguration& c, const TabularResult& result, const std::optional<Evaluation>& final) {
+  if (final) fmt::print("  return      {}\n", evaluation_text(*final, "final"));
+  const std::vector<float> q(result.values.begin(), result.values.end());
+  print_optimum({.environment = c.environment,
+                 .q = q,
+                 .preset = c.preset,
+                 .gamma = c.setting.gamma,
+                 .on_policy = c.setting.rule == TabularRule::kSarsa,
+                 .ended_early = result.interrupted || result.reached});
+  if (!c.stop_at_return) return;
+  const bool held = result.evaluations_at_target >= kEvaluationsInARow;
+  const std::string outcome = held ? "held" : fmt::format("not reached by {} evaluations in a row,", kEvaluationsInARow);
+  fmt::print("  target      {} {} after {} steps\n", *c.stop_at_return, outcome, result.steps);
+}
+
+void print_error(const TabularConfiguration& c, const TabularResult& result) {
+  fmt::print("  error       ||Q - Q*|| {:.3g} (largest |Q*| {:.3g})", result.error, result.goal.largest_value);
+  if (c.experience == Experience::kAgents) fmt::print(", also over actions that the policy avoids");
   if (c.setting.subsets > 1) {
     fmt::print("; the subsets' fixed point is {:.3g} from Q*, and Q is {:.3g} from that point", result.goal.own_bias,
                result.own_error);
@@ -40,15 +60,10 @@ void print_summary(const TabularConfiguration& c, const TabularResult& result) {
   fmt::print("\n");
 }
 
-void print_return(const TabularConfiguration& c, const TabularResult& result, const std::optional<Evaluation>& final) {
-  if (final) fmt::print("  return      {}\n", evaluation_text(*final, "final"));
-  if (final && table_time_limit(c.environment) == 0) {
-    fmt::print("              of at most {} steps each\n", kLongestTableEpisode);
-  }
-  if (!c.stop_at_return) return;
-  const bool held = result.evaluations_at_target >= kEvaluationsInARow;
-  const std::string outcome = held ? "held" : fmt::format("not reached by {} evaluations in a row,", kEvaluationsInARow);
-  fmt::print("  target      {} {} after {} steps\n", *c.stop_at_return, outcome, result.steps);
+std::optional<std::string> epsilon_warning(const TabularConfiguration& c) {
+  if (c.experience != Experience::kAgents) return std::nullopt;
+  const bool on_policy = c.setting.rule == TabularRule::kSarsa;
+  return unfinished_epsilon_warning(c.setting.epsilon, static_cast<long>(c.steps), c.agents, on_policy);
 }
 
 void check_outputs(const TabularOptions& options) {
@@ -74,6 +89,8 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
   if (configuration.stop_at_return && has_few_evaluations && launched_rank() == 0) {
     print_warning("--stop-at-return needs five evaluations in a row: give more --steps, or a smaller --look-every");
   }
+  const std::optional<std::string> warning = epsilon_warning(configuration);
+  if (warning && launched_rank() == 0) print_warning(*warning);
   double last_line_seconds = monotonic_seconds();
   ContentionReport contention(configuration.workers, mode.uses_mpi);
   const auto tell = [&](const TabularPoint& point) {
@@ -97,6 +114,7 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
     Json record = tabular_record_json(command_text(arguments), configuration, describe_machine(), result);
     if (final_evaluation) record["final_evaluation"] = final_evaluation_json(*final_evaluation, EvaluationAction::kMean);
     contention.add_to(record);
+    if (warning) record["warnings"].push_back(*warning);
     errors.attempt([&] { write_file_atomically(options.record, text_of(record)); });
   };
   const CheckpointWatch kept(configuration.checkpoint.file);
@@ -109,8 +127,10 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
   if (!result) return 0;
   errors.throw_if_any();
   if (options.progress != ProgressStyle::kNone) {
-    print_summary(configuration, *result);
+    print_setting(configuration, *result);
     print_return(configuration, *result, final_evaluation);
+    print_error(configuration, *result);
+    fmt::print("  throughput  {:.0f} updates/s\n", result->updates_per_second());
     if (configuration.gpu_kernels == GpuKernels::kHost) fmt::print("  kernels     ran on the CPU, and not on a GPU\n");
     contention.print();
     print_files({options.record, options.save_policy, configuration.checkpoint.file});

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 
 #include "envs/tabular/registry.hpp"
 #include "runner/cli/option_spellings.hpp"
@@ -22,13 +23,14 @@ void add_run_options(CLI::App& command, TabularOptions& o) {
   command.option_defaults()->group(kRunGroup);
   add_value(command, "--algorithm", o.algorithm, "NAME", "q-learning or sarsa");
   add_value(command, "--env", o.base.environment, "NAME", "a table of prl list; gym:ID; py:FILE:CALLABLE");
-  add_value(command, "--steps", o.steps, kCount, "steps or sampled transitions of all workers");
+  add_value(command, "--preset", o.base.preset, "NAME", table_preset_help(kDefaultOfAgents))->default_str("");
+  add_value(command, "--steps", o.steps, kCount, "steps or sampled transitions of all workers [the preset's]");
 }
 
 void add_mode_options(CLI::App& command, TabularOptions& o) {
   TabularConfiguration& c = o.base;
   command.option_defaults()->group(kModeGroup);
-  add_collect_option(command, c.collect, "where workers run [serial]");
+  add_collect_option(command, o.collect, "where workers run [serial; threads with several workers]");
   add_value(command, "--workers", c.workers, kCount, "threads, processes or MPI ranks");
   add_choice<Experience>(command, "--experience", c.experience,
                          {{"agents", Experience::kAgents}, {"model", Experience::kModel}, {"pool", Experience::kPool}},
@@ -48,8 +50,10 @@ void add_mode_options(CLI::App& command, TabularOptions& o) {
        {"async", Schedule::kFreeRunning}},
       "synchronous or asynchronous, with server and gossip [async with shared and gradients, else sync]")
       ->type_name("sync|async");
-  add_value(command, "--local-updates", c.local_updates, kCount, "a worker's updates between synchronisations");
-  add_value(command, "--agents", o.agents, kCount, "agents of all workers together [workers; 1024 on a GPU]");
+  add_value(command, "--local-updates", o.local_updates, kCount,
+            fmt::format("a worker's updates between synchronisations [1; {} for agents with the preset {}]",
+                        kTunedTable.local_updates, kTunedTable.name));
+  add_value(command, "--agents", o.agents, kCount, "agents of all workers together; also --envs [workers; 1024 on a GPU]");
   add_value(command, "--batch", c.batch, kCount, "transitions per sweep, message of experience or GPU launch");
   add_value(command, "--pool", c.pool, kCount, "transitions of the pool");
   add_choice<GpuKernels>(command, "--gpu-kernels", c.gpu_kernels,
@@ -62,8 +66,8 @@ void add_update_options(CLI::App& command, TabularOptions& o) {
   command.option_defaults()->group("Algorithm");
   add_value(command, "--gamma", setting.gamma, kReal, "discount, below 1");
   add_value(command, "--step-size", o.step_size, "SCHEDULE",
-            "constant:A, power:W (1/n^W by visits n), vanishing (power:2) or lingering (power:0.4)");
-  add_value(command, "--epsilon", o.epsilon, "SCHEDULE", "constant:E or linear:A:B:STEPS by an agent's steps");
+            "a constant, power:W (1/n^W by visits n), vanishing (power:2) or lingering (power:0.4)");
+  add_value(command, "--epsilon", o.epsilon, "SCHEDULE", "a constant; linear:A:B:P% or total:A:B:STEPS by the run's steps; linear:A:B:STEPS by one agent's");
   add_value(command, "--subsets", setting.subsets, kCount,
             "split the actions into N subsets, and take an update's maximum only within the action's subset; 1 is "
             "Q-learning");
@@ -83,6 +87,8 @@ void add_output_options(CLI::App& command, TabularOptions& o) {
   add_value(command, "--stop-at-error", o.base.stop_at_error, kReal, "stop once ||Q - Q*|| is at most X; 0 for never");
   add_value(command, "--stop-at-return", o.base.stop_at_return, kReal,
             "play the greedy policy in each evaluation, and stop once five in a row have reached X");
+  add_value(command, "--evaluation-episodes", o.base.evaluation_episodes, kCount,
+            "episodes of the greedy policy in each evaluation [none; 32 with --stop-at-return]");
   add_value(command, "--final-episodes", o.base.final_episodes, kCount, "episodes of the greedy policy at the end");
   add_value(command, "--save-policy", o.save_policy, "FILE", "write the trained table")->check(file_name());
   TabularCheckpointSetting& checkpoint = o.base.checkpoint;
@@ -104,6 +110,24 @@ void check_subsets(const TabularConfiguration& c) {
 
 }  // namespace
 
+std::string table_preset_help(const TablePreset& usual) {
+  std::string text;
+  for (const TablePreset& preset : kTablePresets) {
+    text += fmt::format("{} is {} steps, step size {}, epsilon {}; ", preset.name, preset.steps, preset.step_size,
+                        preset.epsilon);
+  }
+  return fmt::format("{}{} {} [{}]", text, kTunedTable.name, kTunedTable.description, usual.name);
+}
+
+const TablePreset& table_preset(const std::string& name) {
+  std::vector<std::string> names;
+  for (const TablePreset& preset : kTablePresets) {
+    if (preset.name == name) return preset;
+    names.emplace_back(preset.name);
+  }
+  throw UsageError(unknown_name("--preset", name, names));
+}
+
 void add_tabular_options(CLI::App& command, TabularOptions& options) {
   add_run_options(command, options);
   add_mode_options(command, options);
@@ -118,23 +142,33 @@ void add_tabular_options(CLI::App& command, TabularOptions& options) {
 
 TabularConfiguration configure(const TabularOptions& options) {
   TabularConfiguration c = options.base;
-  if (options.steps < 1 || options.steps > kMostTableSteps) {
-    throw UsageError(fmt::format("--steps is {}: give a whole number from 1 to {}", options.steps, kMostTableSteps));
+  const TablePreset& preset = table_preset(c.preset);
+  const long steps = options.steps.value_or(preset.steps);
+  if (steps < 1 || steps > kMostTableSteps) {
+    throw UsageError(fmt::format("--steps is {}: give a whole number from 1 to {}", steps, kMostTableSteps));
   }
   if (c.record_points < 0) throw UsageError("--record-points is negative: give 0 (all) or a number of points");
   if (options.look_every < 1) {
     throw UsageError(fmt::format("--look-every is {}: give a whole number of at least 1", options.look_every));
   }
   c.setting.rule = options.algorithm == "sarsa" ? TabularRule::kSarsa : TabularRule::kQLearning;
+  if (c.workers > 1 && c.collect == CollectMode::kSerial) c.collect = CollectMode::kThreads;
+  c.collect = options.collect.value_or(c.collect);
   c.agreement = options.agreement.value_or(usual_agreement(c));
   c.schedule = options.schedule.value_or(usual_schedule(c.agreement));
   c.merge_rate = options.merge_rate.value_or(1.0 / std::max(1, c.workers));
   c.agents = c.experience == Experience::kAgents ? options.agents.value_or(usual_agents(c)) : 0;
-  c.steps = static_cast<std::uint64_t>(options.steps);
+  const bool agents_have_own_tables = c.experience == Experience::kAgents && mode_of(c).local_parameters;
+  if (agents_have_own_tables) c.local_updates = std::max(c.local_updates, preset.local_updates);
+  c.local_updates = options.local_updates.value_or(c.local_updates);
+  c.steps = static_cast<std::uint64_t>(steps);
   c.look_every = static_cast<std::uint64_t>(options.look_every);
   c.setting.walk.episode_limit = options.episode_limit.value_or(table_time_limit(c.environment));
-  c.setting.step_size = parse_option("--step-size", options.step_size, parse_step_size);
-  c.setting.epsilon = parse_option("--epsilon", options.epsilon, parse_epsilon);
+  const std::string step_size = options.step_size.value_or(std::string(preset.step_size));
+  c.setting.step_size = parse_option("--step-size", step_size, parse_step_size);
+  const std::string epsilon = options.epsilon.value_or(std::string(preset.epsilon));
+  c.setting.epsilon =
+      parse_option("--epsilon", for_each_agent(epsilon, static_cast<double>(steps), c.agents), parse_epsilon);
   c.step_cost = parse_option("--step-cost", options.step_cost, parse_step_cost);
   validate(c);
   check_subsets(c);

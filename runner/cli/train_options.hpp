@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "algorithms/tabular/table_presets.hpp"
 #include "envs/registry.hpp"
 #include "runner/cli/cleanrl_options.hpp"
 #include "runner/cli/progress.hpp"
@@ -22,7 +23,7 @@ class App;
 namespace prl {
 
 inline constexpr long kDefaultSteps = 100'000;
-inline constexpr long kDefaultTableSteps = 200'000;
+inline constexpr long kDefaultTableSteps = kDefaultOfRollouts.steps;
 
 // As given. An empty optional leaves the preset's value.
 struct TrainOptions {
@@ -53,6 +54,7 @@ struct TrainOptions {
   std::set<std::string> written = {};          // the names that the user chose for options (option_sources.hpp)
   CleanRlOptions cleanrl = {};
   bool table = false;  // the algorithm is Q-learning or SARSA; set before add_train_options()
+  std::optional<int> look_every = {};  // the steps between a table's evaluations
 };
 
 // Of all environments together; of whole episodes, the most that they can take.

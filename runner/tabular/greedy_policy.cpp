@@ -10,6 +10,7 @@ GreedyPolicy::GreedyPolicy(const TabularConfiguration& configuration) {
   run_.environment = configuration.environment;
   run_.seed = configuration.setting.seed;
   run_.evaluation.final_episodes = configuration.final_episodes;
+  if (configuration.evaluation_episodes) run_.evaluation.episodes = *configuration.evaluation_episodes;
   run_.environment_options.table = true;
   if (table_time_limit(run_.environment) == 0) run_.environment_options.max_episode_steps = kLongestTableEpisode;
   run_.opened_environment = open_environment(run_.environment, run_.environment_options);

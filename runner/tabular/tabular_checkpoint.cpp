@@ -32,6 +32,7 @@ Json defining_settings(const TabularConfiguration& c) {
     defining[name] = all.at(name);
   }
   defining["agreement"] = agreement_of_bits(c);
+  if (c.evaluation_episodes) defining["evaluation"]["episodes"] = *c.evaluation_episodes;
   return defining.flatten();
 }
 
@@ -82,7 +83,8 @@ std::vector<T> copy_of_cells(std::span<const T> cells) {
 void write_after(const TabularParts& parts, std::uint64_t steps, double seconds, const RunState& state) {
   const TabularConfiguration& c = parts.configuration;
   Json options = tabular_configuration_json(c);
-  options.update({{"look_every", c.look_every},
+  options.update({{"preset", c.preset},
+                  {"look_every", c.look_every},
                   {"stop_at_error", c.stop_at_error},
                   {"record_points", c.record_points},
                   {"checkpoint_every", c.checkpoint.every_looks}});

@@ -115,6 +115,7 @@ void validate(const TabularConfiguration& c) {
   require(c.stop_at_error >= 0.0, fmt::format("--stop-at-error is {}: give 0 (never) or more", c.stop_at_error));
   require(c.setting.walk.episode_limit >= 0, "--episode-limit is negative: give 0 (none) or a number of steps");
   require(c.final_episodes >= 0, "--final-episodes is negative: give 0 (none) or more");
+  require_between("evaluation-episodes", c.evaluation_episodes.value_or(1), 1, 1'000'000);
   require(std::isfinite(c.stop_at_return.value_or(0.0)), "--stop-at-return needs a finite number");
   validate_gpu_table(c, mode);
   validate_server(c, mode);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "algorithms/tabular/table_presets.hpp"
 #include "algorithms/tabular/tabular_agent.hpp"
 #include "core/stepping/step_cost.hpp"
 #include "runner/config/run_configuration.hpp"
@@ -65,6 +66,8 @@ struct TabularConfiguration {
   int final_episodes = 100;                   // that the greedy policy plays at the end
   std::optional<double> stop_at_return = {};  // the run ends once the greedy policy holds it
   GpuKernels gpu_kernels = GpuKernels::kDevice;
+  std::string preset = std::string(kDefaultOfAgents.name);
+  std::optional<int> evaluation_episodes = {};  // if given, every evaluation plays the greedy policy
 
   bool oversubscribed(int usable_cores) const {
     return workers > usable_cores && step_cost.kind != StepCost::Kind::kWait;

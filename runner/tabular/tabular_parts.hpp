@@ -33,7 +33,7 @@ class TableLooker {
         total_seconds_before_(result.total_seconds),
         seen_(q.size()),
         stop_at_return_(configuration.stop_at_return) {
-    if (stop_at_return_) greedy_.emplace(configuration);
+    if (stop_at_return_ || configuration.evaluation_episodes) greedy_.emplace(configuration);
   }
 
   // `seconds` are this process's. Returns whether the run has come as near as was asked for.
@@ -57,6 +57,7 @@ class TableLooker {
     const std::optional<Evaluation> evaluation = greedy_->evaluate(seen_, EvaluationPurpose::kCurve);
     if (!evaluation) return;
     result_.curve.back().greedy_return = evaluation->mean();
+    if (!stop_at_return_) return;
     result_.evaluations_at_target = evaluation->mean() >= *stop_at_return_ ? result_.evaluations_at_target + 1 : 0;
   }
 

@@ -23,7 +23,7 @@ struct TabularPoint {
   double error = 0.0;                  // max |Q - Q*| over the pairs that count
   std::optional<double> disagreement;  // as of TabularResult
   long look = 0;                       // from 1
-  std::optional<double> greedy_return = {};  // measured only for --stop-at-return
+  std::optional<double> greedy_return = {};  // measured for --stop-at-return or --evaluation-episodes
 };
 
 // What the run's values are held against. Errors are taken over the pairs that can be met: with experience of agents

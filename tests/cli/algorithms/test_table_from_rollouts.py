@@ -117,9 +117,9 @@ def test_a_resumed_run_ends_like_the_whole_one(tmp_path, algorithm):
         ("--env gym:Taxi-v4 --agreement shared", "mpi"),
         ("--env gym:Taxi-v4 --collect gpu", "mpi"),
         ("--env gym:Taxi-v4 --experience model", "built-in"),
-        ("--env gym:Taxi-v4 --epsilon 0.1", "constant:E"),
+        ("--env gym:Taxi-v4 --epsilon 1.1", "constant:E"),
         ("--env gym:Taxi-v4 --learning-rate 0.1", "--step-size"),
-        ("--env Taxi-v4 --envs 4", "--experience rollouts"),
+        ("--env Taxi-v4 --steps-per-round 4", "--experience rollouts"),
     ],
 )
 def test_a_refusal_names_a_way_on(tmp_path, options, way_on):

@@ -239,7 +239,7 @@ def test_a_file_can_name_the_rule(tmp_path: Path) -> None:
     assert outcome.status == 0, outcome.errors
     configuration = read_json(tmp_path / "record.json")["configuration"]
     assert (configuration["algorithm"], configuration["hyperparameters"]["step_size"]) == ("sarsa", "constant:0.5")
-    assert outcome.output.startswith("sarsa CliffWalking-v1 serial W=1 agents none: 1000 updates")
+    assert outcome.output.startswith("sarsa CliffWalking-v1 serial W=1: 1000 updates")
     (tmp_path / "run.toml").write_text('algorithm = "sarsa"\nclip = 0.2\n')
     assert "'clip' is no setting: see prl train --help" in refused(tmp_path, "--config run.toml --steps 1000")[:200]
 
@@ -250,7 +250,7 @@ def test_a_file_can_name_the_rule(tmp_path: Path) -> None:
         ("--algorithm q-learning --env Pendulum-v1", "is no table: give one of those that prl list calls tables"),
         ("--algorithm q-learning --env RandomMdp-S2-A8", "is no table"),
         ("--algorithm q-learning --gamma 1", "give a number from 0 to below 1"),
-        ("--algorithm q-learning --step-size 0.1", "expected constant:A"),
+        ("--algorithm q-learning --step-size fast", "expected constant:A"),
         ("--algorithm q-learning --epsilon constant:2", "expected constant:E"),
         ("--algorithm q-learning --steps 0", "give a whole number from 1 to"),
         ("--algorithm q-learning --look-every 0", "--look-every is 0"),
@@ -258,7 +258,7 @@ def test_a_file_can_name_the_rule(tmp_path: Path) -> None:
         ("--algorithm sarsa --subsets 2", "takes no maximum over actions"),
         ("--algorithm sarsa --replay 10", "use q-learning"),
         ("--algorithm q-learning --replay 10 --replay-batch 11", "from 1 to --replay, 10"),
-        ("--algorithm q-learning --workers 2", "--collect serial has one worker"),
+        ("--algorithm q-learning --collect serial --workers 2", "--collect serial has one worker"),
         ("--algorithm q-learning --collect threads --workers 0", "--workers is 0"),
         ("--algorithm q-learning --collect threads --workers 2 --agents 3", "give a multiple"),
         ("--algorithm q-learning --experience pool --pool 0", "--pool is 0"),
