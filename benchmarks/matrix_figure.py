@@ -26,8 +26,16 @@ Matrix = dict[str, dict[str, float]]  # by algorithm and mode; NaN where the mac
 _ROW = re.compile(r"([^/]+)/round/([^/]+)(?:/workers:(\d+))?(?:/ranks:(\d+))?(?:/(.+))?")
 _PLACES = FIVE_MODES | {"auto": "auto"}
 _LARGE_COLUMNS = {"serial": "serial", "auto": "auto", "gpu, learner": "--device cuda", "gpu": "--collect gpu"}
+# A panel with fewer columns leaves room for this many, so that its cells are no wider than the others.
+_FEWEST_COLUMNS = 5
 _UNDECIDED = "#c9cdd2"
 _KEY = "Speedup over the serial run.   Blue: faster.   Red: slower.   Grey: undecided.   *: oversubscribed.   "
+_SYNTHETIC = (
+    "The costly rows are synthetic. 'busy' adds that much CPU time to every step.\n"
+    "The HalfCheetah rows have settings that were arranged to make collecting about half of a round."
+)
+# Tabular agents use another method on MPI than elsewhere, so each method gets a line of its own.
+_METHODS_OF_AGENTS = {"shared": "one shared table", "server": "averaged tables"}
 _WORDS = {"split": "all-reduce", "remote": "central inference", "free": "async", "kernels": "own kernels"}
 _EXPERIENCE = ("agents", "model", "pool", "rollouts")
 # The headings of the figure's columns in their order, by what follows the place in a mode of a Matrix.
@@ -200,12 +208,12 @@ def matrix_figure(matrix: Matrix, origin: str = "") -> bytes:
         return svg_bytes(figure)
 
 
-def _explain_missing_cells(axes: Axes, panel: Matrix) -> None:
+def _explain_missing_cells(axes: Axes, panel: Matrix, places: Sequence[str]) -> None:
     """A GPU learns a table without rollouts or added CPU time, and auto always learns a table from rollouts."""
     for line, row in enumerate(panel):
         for place, part, text in _MISSING_CELLS:
-            if part in row:
-                column = list(_PLACES).index(place)
+            if part in row and place in places:
+                column = places.index(place)
                 axes.text(column, line, f"only with\n{text}", ha="center", va="center", fontsize=7, color=GREY)
 
 
@@ -216,6 +224,22 @@ def _cells_by_place(cells: Mapping[str, float]) -> dict[str, float]:
         if math.isnan(by_place.get(_place(mode), math.nan)):
             by_place[_place(mode)] = cells[mode]
     return by_place
+
+
+def _lines_by_method(row: str, cells: Mapping[str, float]) -> Matrix:
+    """The lines of the picture that show one row of the matrix."""
+    if ", agents" not in row:
+        return {row: _cells_by_place(cells)}
+    lines: Matrix = {}
+    for variant, method in _METHODS_OF_AGENTS.items():
+        if of_method := {mode: value for mode, value in cells.items() if _variant(mode) == variant}:
+            lines[f"{row}/{method}"] = _cells_by_place(of_method)
+    return lines
+
+
+def _without_empty_columns(panel: Matrix) -> Matrix:
+    measured = {mode for cells in panel.values() for mode, value in cells.items() if not math.isnan(value)}
+    return {row: {mode: cells[mode] for mode in cells if mode in measured} for row, cells in panel.items()}
 
 
 def _bands(matrix: Matrix) -> list[tuple[dict[str, str], dict[str, Matrix]]]:
@@ -229,9 +253,9 @@ def _bands(matrix: Matrix) -> list[tuple[dict[str, str], dict[str, Matrix]]]:
             title = "Many environments" if "/environments:" in row else "Large networks"
             large.setdefault(title, {})[row] = {"serial": 1.0} | matrix[key]
             continue
-        steps = "Costly" if re.search("/(?!environments:)", row) else "Cheap"
+        steps = "Costly steps (synthetic)" if re.search("/(?!environments:)", row) else "Cheap steps"
         band = more_workers if workers else two_workers
-        band.setdefault(f"{steps} steps, {workers or 2} workers", {})[row] = _cells_by_place(matrix[key])
+        band.setdefault(f"{steps}, {workers or 2} workers", {}).update(_lines_by_method(row, matrix[key]))
     cpu_places = {place: name for place, name in FIVE_MODES.items() if place != "gpu"}
     bands = ((cpu_places, more_workers), (_PLACES | {"auto": "auto,\nall cores"}, two_workers), (_LARGE_COLUMNS, large))
     return [(columns, panels) for columns, panels in bands if panels]
@@ -242,17 +266,22 @@ def five_modes_figure(matrix: Matrix, origin: str = "") -> bytes:
     bands = _bands(matrix)
     heights = [max(map(len, panels.values())) for _, panels in bands]
     with style("speedups"):
-        figure = plt.figure(figsize=(12, 0.3 + 0.8 * len(bands) + 0.42 * sum(heights)), layout="constrained")
+        figure = plt.figure(figsize=(12, 0.7 + 0.8 * len(bands) + 0.42 * sum(heights)), layout="constrained")
         width = max(len(panels) for _, panels in bands)
         grid = figure.add_gridspec(len(bands), width, height_ratios=heights, hspace=0.05)
         for line, (columns, panels) in enumerate(bands):
             for side, title in enumerate(sorted(panels)):
                 axes = figure.add_subplot(grid[line, side])
-                _panel(axes, panels[title], list(columns), with_intervals=True)
-                axes.set_xticklabels(list(columns.values()))
-                if "auto" in columns:
-                    _explain_missing_cells(axes, panels[title])
+                panel = _without_empty_columns(panels[title])
+                modes = [mode for mode in columns if any(mode in cells for cells in panel.values())]
+                _panel(axes, panel, modes, with_intervals=True)
+                axes.set_xticklabels([columns[mode] for mode in modes])
+                _explain_missing_cells(axes, panel, modes)
                 axes.set_title(title)
                 axes.set_ylim(heights[line] - 0.5, -0.5)
-        figure.supxlabel(_KEY + origin, fontsize=9)
+                axes.set_xlim(-0.5, max(len(modes), _FEWEST_COLUMNS) - 0.5)
+        caption = _KEY + origin
+        if any("synthetic" in title for _, panels in bands for title in panels):
+            caption += "\n" + _SYNTHETIC
+        figure.supxlabel(caption, fontsize=9)
         return svg_bytes(figure)

@@ -23,11 +23,16 @@ def names_of(rows):
     return {short_name(row.name) for row in rows}
 
 
-def texts_by_panel(matrix, monkeypatch):
+def figure_of(matrix, monkeypatch):
     figures = []
     monkeypatch.setattr(matrix_figure, "svg_bytes", figures.append)
     matrix_figure.five_modes_figure(matrix)
-    return {axes.get_title("left"): [text.get_text() for text in axes.texts] for axes in figures[0].axes}
+    return figures[0]
+
+
+def texts_by_panel(matrix, monkeypatch):
+    panels = figure_of(matrix, monkeypatch).axes
+    return {axes.get_title("left"): [text.get_text() for text in axes.texts] for axes in panels}
 
 
 def steps_of_a_round(rows):
@@ -73,3 +78,24 @@ def test_each_large_size_has_auto_and_a_gpu_row_that_needs_no_nvcc(monkeypatch):
 def test_the_gpus_learner_is_shown_unless_its_collecting_was_measured(collecting, shown, monkeypatch):
     (texts,) = texts_by_panel({"ppo": {"gpu": collecting, "gpu, learner": 3.0}}, monkeypatch).values()
     assert texts == ["1.00", shown]
+
+
+@pytest.mark.parametrize("of_dqn", [math.nan, 3.0])
+def test_only_a_column_in_which_nothing_ran_is_dropped(of_dqn, monkeypatch):
+    matrix = {"ppo": {"threads": 1.5, "gpu": math.nan}, "dqn": {"threads": 1.2, "gpu": of_dqn}}
+    (axes,) = figure_of(matrix, monkeypatch).axes
+    has_run = not math.isnan(of_dqn)
+    assert ("GPU" in [label.get_text() for label in axes.get_xticklabels()]) == has_run
+    assert ("not run" in [text.get_text() for text in axes.texts]) == has_run
+
+
+@pytest.mark.parametrize(("row", "costly"), [("ppo", False), ("ppo/HalfCheetah-v5", True), ("dqn/busy:100us", True)])
+def test_the_caption_calls_costly_rows_synthetic(row, costly, monkeypatch):
+    assert ("synthetic" in figure_of({row: {"threads": 1.5}}, monkeypatch).get_supxlabel()) == costly
+
+
+def test_agents_that_share_a_table_have_another_line_than_those_that_average_theirs(monkeypatch):
+    cells = {"threads, shared": 0.7, "processes, shared": 0.8, "mpi, server": 1.4}
+    (axes,) = figure_of({"q-learning, agents": cells}, monkeypatch).axes
+    lines = {text.get_text(): round(text.get_position()[1]) for text in axes.texts}
+    assert lines["0.70"] == lines["0.80"] != lines["1.40"]
