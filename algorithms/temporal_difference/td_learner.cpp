@@ -18,10 +18,14 @@ TdLearner::TdLearner(const NetworkLayout& layout, const TdSetting& setting, cons
       gradient_(storage.gradients.at(0)),
       visits_(layout.parameter_count),
       waiting_(static_cast<std::size_t>(std::max(plan.environments, plan.source_environments))),
-      cuts_read_(waiting_.size()) {}
+      cuts_read_(waiting_.size()) {
+  // Each step makes one update, and each environment may add one that has waited.
+  written_.reserve(area(plan.environments, plan.steps + 1));
+}
 
 void TdLearner::ingest(const SegmentView& segment) {
   std::ranges::fill(cuts_read_, 0);
+  written_.clear();
   for (int t = 0; t < segment.layout().steps; ++t) {
     for (int environment = 0; environment < segment.count(); ++environment) learn_from_step(segment, environment, t);
   }
@@ -68,6 +72,7 @@ void TdLearner::update(int pair, float reward, double bootstrap) {
   const double alpha = step_size_(count_visit<PlainCells>(visits_[cell]));
   const double target = static_cast<double>(reward) + gamma_ * bootstrap;
   table_[cell] = static_cast<float>((1.0 - alpha) * static_cast<double>(table_[cell]) + alpha * target);
+  written_.push_back(cell);
 }
 
 void TdLearner::add_state(RunState& state) {

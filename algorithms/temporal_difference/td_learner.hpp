@@ -19,10 +19,11 @@
 #include "algorithms/temporal_difference/td_setting.hpp"
 #include "core/learner.hpp"
 #include "core/policies/network_layout.hpp"
+#include "core/written_parameters.hpp"
 
 namespace prl {
 
-class TdLearner final : public Learner {
+class TdLearner final : public Learner, public WrittenParameters {
  public:
   TdLearner(const NetworkLayout& layout, const TdQLearningSetting& setting, const LearnerPlan& plan,
             LearnerStorage&& storage)
@@ -34,6 +35,7 @@ class TdLearner final : public Learner {
   std::span<float> parameters() override { return table_; }
   void ingest(const SegmentView& segment) override;
   void add_state(RunState& state) override;
+  const std::vector<std::size_t>* written_parameters() const override { return &written_; }
 
   // Each transition reads what the one before wrote, so ingest() does all the learning. That pass counts as the round's
   // one update, whose gradient stays zero.
@@ -69,6 +71,7 @@ class TdLearner final : public Learner {
   std::vector<std::uint32_t> visits_;
   std::vector<WaitingTransition> waiting_;  // one for each environment of the run
   std::vector<int> cuts_read_;              // how many of its cut observations each rollout has given
+  std::vector<std::size_t> written_;        // the cells that the last ingest() has updated
   std::uint64_t steps_ = 0;
 };
 

@@ -10,6 +10,7 @@
 #include "core/accounting/time_account.hpp"
 #include "core/policies/network_module.hpp"
 #include "core/process/error_text.hpp"
+#include "core/written_parameters.hpp"
 #include "envs/runtime/environment_warnings.hpp"
 #include "parallel/transport/worker_died.hpp"
 #include "runner/loop/curve_limit.hpp"
@@ -63,6 +64,16 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
     if (result.diverged_round == 0) result.parameters.assign(parameters.begin(), parameters.end());
     return result.diverged_round == 0;
   };
+  // Checking and copying a large table would take far longer than a round that writes a few of its cells.
+  const auto keep_round_if_finite = [&](long round) {
+    const std::vector<std::size_t>* const written = parameters_written_by(rounds);
+    if (written == nullptr || result.diverged_round > 0) return keep_if_finite(round);
+    const std::span<const float> parameters = rounds.parameters();
+    const auto is_finite = [parameters](std::size_t index) { return std::isfinite(parameters[index]); };
+    if (!std::ranges::all_of(*written, is_finite)) return keep_if_finite(round);
+    for (const std::size_t index : *written) result.parameters[index] = parameters[index];
+    return true;
+  };
   EvaluationThreads evaluation_threads(c);
   const auto evaluate = [&](EvaluationPurpose purpose) {
     const UntimedScope evaluating(TimePart::kEvaluation);
@@ -101,7 +112,7 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
       const bool whole = rounds.run_round(stop, outcome);
       workers_wait = whole && round + 1 < c.warmup_rounds + c.rounds;
       result.environment_failed = !whole && !stop.load();
-      if (!whole || !keep_if_finite(round + 1)) break;
+      if (!whole || !keep_round_if_finite(round + 1)) break;
       statistics.after_round(round, outcome);
       evaluate_if_due(round);
       limit_curve(result, c.record_points);

@@ -175,7 +175,8 @@ void CentralRounds::learn() {
   if (learns_alone_) any_core.emplace();
   if (threads_ == nullptr) {
     learner_->ingest(collector_->segment());
-    take_own_updates(*learner_);
+    if (parameters_written_by(*learner_) == nullptr) return take_own_updates(*learner_);
+    take_updates(*learner_, [](int /*update*/) {});
     return;
   }
   threads_->ingest(collector_->segment());

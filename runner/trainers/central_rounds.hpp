@@ -9,6 +9,7 @@
 
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/rollouts/episode_returns.hpp"
+#include "core/written_parameters.hpp"
 #include "parallel/agree/thread_update.hpp"
 #include "parallel/collect/collector.hpp"
 #include "parallel/schedule/delayed_parameters.hpp"
@@ -19,7 +20,7 @@
 
 namespace prl {
 
-class CentralRounds : public RoundRunner {
+class CentralRounds : public RoundRunner, public WrittenParameters {
  public:
   // Initialises the parameters, in the collector's storage, from the run's seed, and waits until the workers have made
   // their environments.
@@ -27,6 +28,7 @@ class CentralRounds : public RoundRunner {
                 std::unique_ptr<Collector> collector);
 
   std::span<float> parameters() override { return learner_->parameters(); }
+  const std::vector<std::size_t>* written_parameters() const override { return parameters_written_by(*learner_); }
   bool run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) override;
   void pause() override;
   void charge_step_cost(bool charge) override { collector_->charge_step_cost(charge); }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/accounting/time_account.hpp"
+#include "core/written_parameters.hpp"
 #include "parallel/schedule/delayed_parameters.hpp"
 #include "parallel/schedule/lag_gate.hpp"
 #include "parallel/transport/core_share.hpp"
@@ -177,7 +178,7 @@ void FreeRounds::learn(const SegmentSource::Arrival& arrival, RoundOutcome& outc
   outcome.lags.push_back(arrival.lag);
   // The learner keeps nothing of the segment, so its actor may have the slot back while it learns.
   actors_->release(arrival);
-  threads_->run();
+  if (parameters_written_by(*learner_) == nullptr) threads_->run();
   updates_ += learner_->updates_due();
   learner_->finish_round();
   if (publish_) actors_->publish(policy_);
