@@ -15,8 +15,9 @@ constexpr double kHopelessSpeedup = 0.6;
 constexpr double kPausePerLostSecondOfMore = 50.0;
 constexpr double kLongestSpellSeconds = 5.0;
 constexpr double kLongestPauseByAgeSeconds = 60.0;
-// More threads must be this much faster, so that a tie goes to fewer.
-constexpr double kLeastGainOfThreads = 1.02;
+// A trial must be this much faster. A tie in a slow spell would otherwise give up threads that are hard to win back.
+constexpr double kLeastGainOfMore = 1.02;
+constexpr double kLeastGainOfFewer = 1.03;
 // A smaller gain may be noise.
 constexpr double kClearGain = 1.1;
 // A core still counts as free if others use this share of it.
@@ -156,8 +157,8 @@ void ThreadTuner::end_trial(const Window& trial) {
   const bool has_more = running_.collecting + running_.learning > chosen_.collecting + chosen_.learning;
   // Threads that were slower in their own phase must not win by the other phase's noise.
   const bool gains_directly = excess_of_step(0, trial) + excess_of_step(1, trial) <= 0.0;
-  const double least_gain_of_fewer = gains_directly ? 1.0 : kClearGain;
-  const bool wins = speedup >= (has_more ? kLeastGainOfThreads : least_gain_of_fewer);
+  const double least_gain_of_fewer = gains_directly ? kLeastGainOfFewer : kClearGain;
+  const bool wins = speedup >= (has_more ? kLeastGainOfMore : least_gain_of_fewer);
   const int places_after_win = speedup >= kClearGain ? 2 : 1;
   const int places = wins ? places_after_win : 0;
   const ThreadCounts next{judge_phase(0, trial, places), judge_phase(1, trial, places)};
@@ -199,6 +200,10 @@ void ThreadTuner::add_contention(const Contention& interval, int cpus) {
 
 void ThreadTuner::set_steps_block(bool block) {
   if (std::exchange(steps_block_, block) == block) return;
+  if (age_seconds_ == 0.0) {
+    chosen_ = within_limit(limit());
+    run_with(chosen_);
+  }
   keep_to_limit();
   // More threads may gain so much that their trial does not wait for a second window.
   if (block && last_windows_[1].rounds > 0) begin_trial_if_due(limit());

@@ -37,7 +37,8 @@ class ThreadTuner {
   // Takes what other programs have lately used of the run's `cpus` CPUs and of its CPU quota.
   void add_contention(const Contention& interval, int cpus);
 
-  // Says whether the rollout threads sleep in their steps, and so may be more than the cores.
+  // Says whether the rollout threads sleep in their steps, and so may be more than the cores. If that is known
+  // before the first round, the run starts with the most.
   void set_steps_block(bool block);
 
  private:

@@ -176,7 +176,7 @@ TEST_CASE("a short run makes up for a disturbed start") {
     CAPTURE(cores);
     CHECK(usual_share_in_spells(cores, 184, 3, 1.02) > 0.93);
     CHECK(usual_share_in_spells(cores, 184, 3, 1.5) > 0.93);
-    CHECK(usual_share_in_spells(cores, 184, 3, 2.5) > 0.9);
+    CHECK(usual_share_in_spells(cores, 184, 3, 2.5) > 0.93);
   }
 }
 
@@ -260,4 +260,11 @@ TEST_CASE("only rollout threads whose steps block may be more than the cores") {
   CHECK(share_of_best(tuner, training, {64, 1}, 50, 1) > 0.93);
   tuner.set_steps_block(false);
   CHECK(tuner.threads() == ThreadCounts{1, 1});
+}
+
+TEST_CASE("a run whose steps are known to block starts with the most rollout threads") {
+  ThreadTuner tuner(rollout_counts(64), ladder(16), 2);
+  tuner.set_steps_block(true);
+  CHECK(tuner.threads() == ThreadCounts{64, 2});
+  CHECK(share_of_best(tuner, Training{4.0, 0.05}, {64, 2}, 50, 1) > 0.93);
 }
