@@ -38,6 +38,7 @@ add_library(prl_simulators STATIC
   external/python_host.cpp
   external/python_module.cpp
   external/python_request.cpp
+  external/step_timer.cpp
   mujoco/tasks.cpp
   multi_agent/simple_spread.cpp
   multi_agent/simple_spread_backend.cpp

@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include "envs/acrobot.hpp"
+#include "envs/added_environments.hpp"
 #include "envs/built_in_entry.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/mountain_car.hpp"
@@ -39,6 +40,11 @@ std::vector<const EnvironmentEntry*>& entries() {
   static std::vector<const EnvironmentEntry*> all = {&cartpole, &acrobot, &mountain_car, &mountain_car_continuous,
                                                      &pendulum};
   return all;
+}
+
+std::vector<std::string>& added_names() {
+  static std::vector<std::string> names;
+  return names;
 }
 
 }  // namespace
@@ -78,7 +84,10 @@ void add_environment(const EnvironmentEntry& entry) {
   const std::string name(entry.info().name);
   if (find_environment(name) != nullptr) throw std::invalid_argument("there already is an environment " + name);
   entries().push_back(&entry);
+  added_names().push_back(name);
 }
+
+bool is_added_environment(std::string_view name) { return std::ranges::count(added_names(), name) > 0; }
 
 const EnvironmentEntry* find_environment(std::string_view name) {
   static const BuiltInEntry<ShortCartPole> short_cartpole(195.0);

@@ -32,3 +32,9 @@ def proportional_bytes(process: int) -> int:
 
 def runnable_threads(process: int) -> int:
     return sum(stat.rpartition(b") ")[2].startswith(b"R") for stat in _of_threads(process, "stat"))
+
+
+def scheduled_seconds(process: int) -> tuple[float, float]:
+    """How long the process's present threads have run, and how long they have waited for a core."""
+    threads = [schedstat.split() for schedstat in _of_threads(process, "schedstat")]
+    return sum(int(thread[0]) for thread in threads) / 1e9, sum(int(thread[1]) for thread in threads) / 1e9

@@ -7,15 +7,10 @@
 
 #include "core/policies/network_module.hpp"
 #include "runner/config/validation_parts.hpp"
-#include "runner/io/machine.hpp"
 #include "runner/trainers/adaptive_rounds.hpp"
 
 namespace prl {
 namespace {
-
-int most_threads(const RunConfiguration& c) {
-  return std::max(1, describe_machine().cores_of_process / c.module.threads);
-}
 
 bool could_use_twice_the_shards(RunConfiguration c) {
   if (c.network.is_table()) return false;
@@ -25,7 +20,8 @@ bool could_use_twice_the_shards(RunConfiguration c) {
   } catch (const UsageError&) {
     return false;
   }
-  return c.network.device == Device::kCpu && possible_learner_threads(c, most_threads(c)).back() > c.learner_threads;
+  const int most = most_computing_threads(c);
+  return c.network.device == Device::kCpu && possible_learner_threads(c, most).back() > c.learner_threads;
 }
 
 }  // namespace
@@ -59,7 +55,7 @@ std::string why_one_rollout_thread(const RunConfiguration& c) {
 }
 
 void allow_most_threads(RunConfiguration& c) {
-  const int most = most_threads(c);
+  const int most = most_computing_threads(c);
   c.collect = CollectMode::kThreads;
   c.workers = std::min(most, c.environments);
   // With several threads, a run on a GPU would get another learner, which rounds differently.
@@ -80,6 +76,11 @@ void print_chosen_threads(const RunConfiguration& c, const TrainingResult& resul
   const int most_collecting = std::max(c.workers, rounds_with.rbegin()->first.collecting);
   fmt::print("  threads     {} of {} for rollouts and {} of {} for learning, in {} of {} rounds\n", usual.collecting,
              most_collecting, usual.learning, c.learner_threads, rounds, result.counted_rounds());
+  if (has_blocking_interpreters(c)) {
+    fmt::print(
+        "  workers     steps blocked when they were timed at the start, so {} interpreters share {} environments\n",
+        c.workers, c.environments);
+  }
   const double learning_share = result.sum().learn / result.sum().total();
   if (usual.learning < c.learner_threads || learning_share < 0.5 || !could_use_twice_the_shards(c)) return;
   fmt::print(

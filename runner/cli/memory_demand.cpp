@@ -31,14 +31,6 @@ Demand advise_on_largest(std::initializer_list<Demand> demands) {
   return largest;
 }
 
-// The memory that the run may use: the machine's, or less in a container or a scheduler's job.
-double memory_bytes() {
-  struct sysinfo machine {};
-  double bytes = std::numeric_limits<double>::infinity();
-  if (sysinfo(&machine) == 0) bytes = static_cast<double>(machine.totalram + machine.totalswap) * machine.mem_unit;
-  return std::min(bytes, control_group_bytes());
-}
-
 // The share of a run's memory that this process answers for. A central learner's rank holds it all. Learners on every
 // rank may be spread over hosts, which only ranks that have started know; the first of each host checks.
 double share_to_check(const ModeDescriptor& mode) {
@@ -106,6 +98,13 @@ void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
 }
 
 }  // namespace
+
+double memory_bytes() {
+  struct sysinfo machine {};
+  double bytes = std::numeric_limits<double>::infinity();
+  if (sysinfo(&machine) == 0) bytes = static_cast<double>(machine.totalram + machine.totalswap) * machine.mem_unit;
+  return std::min(bytes, control_group_bytes());
+}
 
 void expect_memory(const RunConfiguration& configuration) {
   const RunConfiguration& c = configuration;

@@ -55,9 +55,9 @@ void print_rollout_hint(const RunConfiguration& c, const TrainingResult& result,
   const double share = result.sum().collect / result.sum().total();
   if (share < kLargeShare) return;
   const ThreadCounts usual = std::ranges::max(result.thread_changes, {}, &ThreadChange::rounds).threads;
-  const bool blocked = steps_blocked(c, result, watched);
+  const bool blocked = steps_may_block(c) && steps_blocked(c, result, watched);
 
-  if (blocked && c.environments > c.workers && !may_add_rollout_threads(c)) {
+  if (blocked && c.environments > c.workers && !may_add_rollout_threads(c) && !has_blocking_interpreters(c)) {
     const int workers = std::min(c.environments, std::max(kMostAdvisedWorkers, 2 * c.workers));
     fmt::print(
         "  workers     collecting took {:.0f} % of the time and mostly slept, but this run cannot add threads;\n"

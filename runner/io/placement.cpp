@@ -58,7 +58,8 @@ bool RunConfiguration::oversubscribed(const Machine& machine) const {
   const ModeDescriptor mode = mode_of(*this);
   const bool workers_wait = step_cost.kind == StepCost::Kind::kWait && reset_cost.kind != StepCost::Kind::kBusy;
   if (learner_threads > machine.cores_of_process) return true;
-  if (workers_wait && mode.central_learner) return false;
+  // --workers auto has more workers than cores only where it has measured that their steps block.
+  if ((workers_wait && mode.central_learner) || auto_workers) return false;
   const int beside = mode.learner_beside_workers ? 1 : 0;
   const int threads = workers_wait ? 1 : threads_per_worker;
   if (!ranks_span_hosts()) return workers * threads + beside > machine.cores_of_job;

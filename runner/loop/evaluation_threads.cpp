@@ -14,7 +14,9 @@ int evaluation_thread_count(const RunConfiguration& c) {
   if (!c.evaluation.shared) return std::min(c.evaluation.threads, episodes);
   static const int cores = usable_cores();
   const CoreDemand demand = core_demand_of(c);
-  return std::min({demand.shares * demand.threads_each, cores, episodes});
+  // --workers auto has more workers than cores only where steps block, and those of an evaluation block too.
+  const int most = c.auto_workers ? std::max(cores, c.workers) : cores;
+  return std::min({demand.shares * demand.threads_each, most, episodes});
 }
 
 ThreadTeam& EvaluationThreads::team() {

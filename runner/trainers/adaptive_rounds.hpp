@@ -11,6 +11,18 @@
 
 namespace prl {
 
+// Each thread costs a stack and an actor, and a limit on processes counts threads too.
+inline constexpr int kMostBlockingThreads = 256;
+
+// The most threads that may compute at the same time.
+int most_computing_threads(const RunConfiguration& configuration);
+
+// Whether --workers auto has found before the run that steps block, and has given it more interpreters than cores.
+bool has_blocking_interpreters(const RunConfiguration& configuration);
+
+// prl's own environments compute all the time, so their steps block only with a cost that waits.
+bool steps_may_block(const RunConfiguration& configuration);
+
 // The numbers of learner threads up to `most` that are worth a trial, in ascending order.
 std::vector<int> possible_learner_threads(const RunConfiguration& configuration, int most);
 
@@ -19,7 +31,8 @@ bool may_add_rollout_threads(const RunConfiguration& configuration);
 
 class AdaptiveRounds final : public CentralRounds {
  public:
-  // The configuration has the largest numbers of threads that fit the cores, and must outlive this object.
+  // The configuration has the largest numbers of threads that fit the cores, or a worker for each interpreter that
+  // blocks. It must outlive this object.
   AdaptiveRounds(const RunConfiguration& configuration, const NetworkLayout& layout, const CollectionPlan& plan,
                  const ActorFactory& make_actor);
 
@@ -33,6 +46,7 @@ class AdaptiveRounds final : public CentralRounds {
   const RunConfiguration& configuration_;
   ActorFactory make_actor_;
   bool moves_environments_;
+  bool interpreters_block_;
   bool changes_every_round_;
   long rounds_done_;
   ThreadTuner tuner_;

@@ -159,15 +159,25 @@ def _serve_module_alone() -> None:
         last_answer = by_request[request]() or b"\0"
 
 
+def _serve_timing(batch: Any, shared: Any, time_limit: int) -> None:
+    from prl.env_host.step_timing import time_steps
+
+    answer("D" + time_steps(batch, shared, time_limit, lambda: answer("P")))
+
+
 def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack) -> None:
     first_path = list(sys.path)
     batch = make_batch(name, count, arguments, closing)
     stop_mujoco_timers()
     description = batch.description
     answer(f"D{dataclasses.replace(description, warnings=description.warnings + caller.warnings(name))}")
-    if not await_request(b""):
+    first_request = await_request(b"")
+    if not first_request:
         return
     shared = batch.map(MEMORY)
+    if first_request == b"t":
+        _serve_timing(batch, shared, split_words(arguments)[0].time_limit)
+        return
     run: Any = batch.run  # Atari games have images, so their policy is never loaded
     advance, last_answer = None, b"\0"
     of_module: dict[bytes, Callable[[], Any]] = {}

@@ -1,10 +1,14 @@
 """--workers auto ends with the serial run's parameters, however its threads change."""
 
+import os
 import re
+import signal
+import subprocess
+import time
 
 import pytest
 from imitated_machine import imitated
-from program import digest, expect_usage_error, read_json, run, train
+from program import PRL, digest, expect_usage_error, read_json, run, train
 from record_schema import faults_of
 
 FORCED = {"PRL_FORCE_THREAD_CHANGES": "1", "PRL_ASSUME_CORES": "4"}
@@ -74,23 +78,33 @@ def test_the_mask_and_the_quota_limit_the_threads(tmp_path, quota, threads):
     assert first["collecting"] == first["learning"] == threads
 
 
-BLOCKING = "--env CartPole-v1 --envs 8 --steps-per-round 16 --epochs 1"
+BLOCKING = "--env CartPole-v1 --envs 8 --steps-per-round 64 --epochs 1"
 TWO_CORES = {"PRL_ASSUME_CORES": "2"}
 
 
-def test_only_steps_that_block_get_more_rollout_threads_than_cores(tmp_path):
-    for cost, most in [("wait:25ms", 8), ("busy:10ms", 2)]:
-        # On a busy machine the tuner may need more rounds to notice that steps block.
-        for rounds in (3, 12, 48):
-            options = f"{BLOCKING} --rounds {rounds}"
-            record = train(tmp_path, options, f"--workers auto --step-cost {cost}", environment=TWO_CORES)
-            if record["configuration"]["workers"] >= most:
-                break
-        assert max(change["collecting"] for change in record["thread_changes"]) == most
-        assert record["configuration"]["workers"] == most
-        assert max(change["learning"] for change in record["thread_changes"]) <= 2
-        assert record["parameters_digest"] == digest(tmp_path, options)
-        assert faults_of(record, "train") == []
+@pytest.mark.parametrize(("cost", "most"), [("wait:6ms", 8), ("busy:3ms", 2)])
+def test_only_steps_that_block_get_more_rollout_threads_than_cores(tmp_path, cost, most):
+    # The first round is long enough to be timed, and has as many sleeps as a verdict needs.
+    options = f"{BLOCKING} --rounds 2"
+    record = train(tmp_path, options, f"--workers auto --step-cost {cost}", environment=TWO_CORES)
+    assert max(change["collecting"] for change in record["thread_changes"]) == most
+    assert record["configuration"]["workers"] == most
+    assert max(change["learning"] for change in record["thread_changes"]) <= 2
+    assert record["parameters_digest"] == digest(tmp_path, options)
+    assert faults_of(record, "train") == []
+
+
+def test_a_run_that_is_stopped_again_and_again_keeps_to_the_cores(tmp_path):
+    words = f"train {BLOCKING} --rounds 8 --step-cost busy:1ms --workers auto --final-episodes 0 --record run.json"
+    with subprocess.Popen(
+        [PRL, *words.split()], cwd=tmp_path, env=os.environ | TWO_CORES, stdout=subprocess.PIPE, text=True
+    ) as process:
+        while process.poll() is None:
+            for number in (signal.SIGSTOP, signal.SIGCONT):
+                process.send_signal(number)
+                time.sleep(0.01)
+        assert "give --workers" not in process.stdout.read()
+    assert read_json(tmp_path / "run.json")["configuration"]["workers"] == 2
 
 
 def summary(folder, options, cores=2):
