@@ -126,6 +126,9 @@ class Draw:
         options = self.base | self.drawn
         if options["--collect"] == "gpu" or options.get("--device") == "cuda":
             options["--gpu-kernels"] = "host"
+        if self.tabular and options.get("--preset") == "tuned":
+            # Its own schedule follows --steps, which a resumed table raises.
+            options.setdefault("--epsilon", "total:1:0.1:500")
         return options
 
     def react_to(self, refusal):
@@ -159,6 +162,8 @@ class Draw:
         return name in self.table and name not in NOT_DRAWN
 
     def _values(self, option):
+        if option.name == "--preset" and self.tabular:
+            return re.findall(r"(\w+) is \d+ steps", option.description)
         if option.name == "--preset":
             return sorted({preset["name"] for preset in listed()["presets"] if preset["algorithm"] == self.algorithm})
         return [value for value in option.values if value not in self.avoided]
