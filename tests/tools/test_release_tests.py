@@ -3,6 +3,7 @@
 import shutil
 import subprocess
 import sys
+import tomllib
 
 import pytest
 from program import ROOT
@@ -27,8 +28,22 @@ def test_only_an_unexplained_failure_of_the_releases_own_tests_fails(tmp_path):
 
     (tmp_path / "product.py").write_text("def parts(): return 1, 2")
     assert status() == 1
-    (tmp_path / "tests/released/first/expected_failures.toml").write_text('["tests/test_old.py"]\ntest_parts = "Why."')
+    listing = tmp_path / "tests/released/first/expected_failures.toml"
+    listing.write_text('["tests/test_old.py"]\ntest_parts = { reason = "Why.", error = "not enough values" }')
+    assert status() == 0
+    (tmp_path / "product.py").write_text("def parts(): raise KeyError")
+    assert status() == 1
+    listing.write_text('["tests/test_old.py"]\ntest_parts = "Why."')
     assert status() == 0
     assert status("tests/absent") == 2
     (tmp_path / "product.py").unlink()
     assert status() == 1
+
+
+def test_the_newer_lists_name_the_error_of_every_entry():
+    oldest = ("fe86b803", "da23f242", "5e01ed61")
+    listings = [path for path in ROOT.glob("tests/released/*/expected_failures.toml") if path.parent.name not in oldest]
+    assert listings
+    for listing in listings:
+        for of_file in tomllib.loads(listing.read_text()).values():
+            assert [name for name, entry in of_file.items() if isinstance(entry, str) or not entry.get("error")] == []
