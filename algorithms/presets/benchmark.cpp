@@ -27,49 +27,21 @@ void set_sac_for_half_cheetah(RulePreset& preset, SacSetting& setting, std::stri
   }
 }
 
-RulePreset relu_preset(std::string_view description, int width) {
-  RulePreset preset;
-  preset.name = "benchmark";
-  preset.description = description;
-  preset.network.hidden = {width, width};
-  preset.network.activation = Activation::kRelu;
-  return preset;
-}
-
-// Returns over ten steps carry the reward of a landing back to the descent sooner than one-step targets do.
-RulePreset dqn_for_lunar_lander(std::string_view environment) {
-  RulePreset preset = relu_preset("solves LunarLander: 128x128, double and dueling, 10-step returns", 128);
-  preset.network.shared_trunk = true;
-  preset.steps_per_round = 256;
-  DqnSetting& setting = preset.setting.emplace<DqnSetting>();
-  setting.learning_rate = 2e-3F;
-  setting.anneal_learning_rate = true;
-  setting.gamma = 0.995F;
-  setting.n_step = 10;
-  setting.loss = {.loss = TdLoss::kHuber, .double_q = true, .dueling = true};
-  setting.learning_starts = 2000;
-  setting.train_every = 4;
-  setting.target_interval = 50;
-  setting.adam.epsilon = 1e-3F;
-  setting.exploration.epsilon_end = 0.02F;
-  setting.exploration.decay_steps = 10'000;
-  if (!environment.starts_with("LunarLander-")) {
-    preset.caveat = "it has no settings for this environment and uses those of LunarLander-v3";
-  }
-  return preset;
-}
-
 // TRPO takes the short horizon of PPO's settings for HalfCheetah, and the RL Zoo's bound on the KL divergence.
 RulePreset trpo_for_half_cheetah(std::string_view environment) {
-  RulePreset preset = relu_preset("learns HalfCheetah: 64x64 with normalisation, 32 environments", 64);
+  RulePreset preset;
+  preset.name = "benchmark";
+  preset.description = "learns HalfCheetah: 64x64 with normalisation, 32 environments";
+  preset.network.hidden = {64, 64};
+  preset.network.activation = Activation::kRelu;
   preset.network.shared_trunk = false;
   preset.network.normalise_observations = true;
   preset.network.normalise_rewards = true;
   preset.network.initial_log_std = -0.9F;
   preset.environments = 32;
   preset.steps_per_round = 2048;
-  preset.setting =
-      TrpoSetting{.gamma = 0.97F, .gae_lambda = 0.8F, .target_kl = 0.04F, .cg_steps = 10, .epochs = 5, .minibatch = 256};
+  preset.setting = TrpoSetting{
+      .gamma = 0.97F, .gae_lambda = 0.8F, .target_kl = 0.04F, .cg_steps = 10, .epochs = 5, .minibatch = 256};
   if (environment.starts_with("HalfCheetah-")) {
     preset.stagger_resets = true;
   } else {
@@ -82,7 +54,6 @@ RulePreset trpo_for_half_cheetah(std::string_view environment) {
 
 std::optional<RulePreset> benchmark_preset(const RuleSetting& algorithm, std::string_view environment,
                                            ActionKind actions) {
-  if (std::holds_alternative<DqnSetting>(algorithm)) return dqn_for_lunar_lander(environment);
   if (std::holds_alternative<TrpoSetting>(algorithm)) return trpo_for_half_cheetah(environment);
   std::optional<RulePreset> preset = solve_preset(algorithm, environment, actions);
   if (!preset) return std::nullopt;

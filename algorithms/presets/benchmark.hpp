@@ -1,6 +1,6 @@
 // Preset `benchmark`: settings for the trainings that the studies `stopwatch` and `algorithms` time.
 //
-// PPO has settings for HalfCheetah-v5 and LunarLander-v3, SAC and TRPO for HalfCheetah-v5, and DQN for LunarLander-v3.
+// PPO has settings for HalfCheetah-v5 and LunarLander-v3, and SAC and TRPO for HalfCheetah-v5.
 // experiments/tuning/README.md says how they were chosen.
 #pragma once
 
@@ -11,7 +11,7 @@
 
 namespace prl {
 
-// The preset of PPO, SAC, TRPO or DQN, and nothing for other algorithms. Other environments get the settings of one of
+// The preset of PPO, SAC or TRPO, and nothing for other algorithms. Other environments get the settings of one of
 // those tasks, and a caveat.
 std::optional<RulePreset> benchmark_preset(const RuleSetting& algorithm, std::string_view environment,
                                            ActionKind actions);
