@@ -10,6 +10,7 @@
 #include "core/accounting/time_account.hpp"
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/numerics/random.hpp"
+#include "core/process/parallel_for.hpp"
 #include "core/rollouts/episode_end.hpp"
 #include "envs/mujoco/listed_contacts.hpp"
 #include "envs/runtime/owned_arrays.hpp"
@@ -24,14 +25,24 @@ std::size_t observed_forces(const MujocoTask& task, const mjModel& model) {
   return task.contact_weight > 0.0 ? static_cast<std::size_t>(model.nbody - 1) * kForcesOfBody : 0;
 }
 
-// All environments of a batch take turns in one mjData. It stays in the cache, and a step depends on nothing but the saved
-// state, so resumed and migrated environments are exact.
+// All environments that a thread steps take turns in its one mjData. It stays in the cache, and a step depends on nothing
+// but the saved state, so resumed and migrated environments are exact, and any thread may take any step.
+mjData& data_of_this_thread(const std::shared_ptr<const mjModel>& model) {
+  const MujocoLibrary& api = mujoco_library();
+  thread_local std::shared_ptr<const mjModel> current_model;
+  thread_local MujocoData data(nullptr, api.delete_data);
+  if (current_model != model) {
+    data.reset(api.make_data(model.get()));
+    current_model = model;
+  }
+  return *data;
+}
+
 class MujocoSimulator final : public Simulator {
  public:
   MujocoSimulator(const MujocoTask& task, std::shared_ptr<const mjModel> model, int count)
       : task_(task),
         model_(std::move(model)),
-        data_(api_.make_data(model_.get()), api_.delete_data),
         state_size_(api_.state_size(model_.get(), mjSTATE_INTEGRATION)),
         states_(area(count, state_size_)),
         episodes_(area(count, 1)),
@@ -43,20 +54,17 @@ class MujocoSimulator final : public Simulator {
 
   void run(const std::atomic<bool>& /*stop*/) override {
     note_timed_resets();
-    for (int i = 0; i < count(); ++i) {
-      const auto n = static_cast<std::size_t>(i);
-      if (arrays_.commands[n] == SimulatorCommand::kIdle) continue;
-      double* const state = states_.data() + area(i, state_size_);
-      if (arrays_.commands[n] == SimulatorCommand::kReset) {
-        episodes_[n] = {.seed = arrays_.seeds[n]};
-        reset(episodes_[n]);
-      } else {
-        api_.set_state(model_.get(), data_.get(), state, mjSTATE_INTEGRATION);
-        step(i);
+    parallel_for(count(), [this](int i) {
+      if (arrays_.commands[static_cast<std::size_t>(i)] == SimulatorCommand::kIdle) return;
+      mjData& data = data_of_this_thread(model_);
+      try {
+        obey_command(i, data);
+      } catch (const EnvironmentError&) {
+        // A failed step leaves MuJoCo's stack in use, and the thread's next environment needs it.
+        api_.reset_data(model_.get(), &data);
+        throw;
       }
-      observe(arrays_.observations.data() + area(i, task_.observation_size));
-      api_.get_state(model_.get(), data_.get(), state, mjSTATE_INTEGRATION);
-    }
+    });
   }
 
   void save(int i, std::byte* to) const override {
@@ -70,66 +78,81 @@ class MujocoSimulator final : public Simulator {
   }
 
  private:
-  std::span<double> positions() const { return {data_->qpos, static_cast<std::size_t>(model_->nq)}; }
-  std::span<double> velocities() const { return {data_->qvel, static_cast<std::size_t>(model_->nv)}; }
-  std::span<double> forces() const { return {data_->cfrc_ext + kForcesOfBody, observed_forces(task_, *model_)}; }
-  double x() const { return task_.tracks_torso ? data_->xpos[3] : data_->qpos[0]; }
+  std::span<double> positions(mjData& data) const { return {data.qpos, static_cast<std::size_t>(model_->nq)}; }
+  std::span<double> velocities(mjData& data) const { return {data.qvel, static_cast<std::size_t>(model_->nv)}; }
+  std::span<double> forces(mjData& data) const {
+    return {data.cfrc_ext + kForcesOfBody, observed_forces(task_, *model_)};
+  }
+  double x(const mjData& data) const { return task_.tracks_torso ? data.xpos[3] : data.qpos[0]; }
 
-  void reset(MujocoEpisode& episode) {
+  void obey_command(int i, mjData& data) {
+    const auto n = static_cast<std::size_t>(i);
+    double* const state = states_.data() + area(i, state_size_);
+    if (arrays_.commands[n] == SimulatorCommand::kReset) {
+      episodes_[n] = {.seed = arrays_.seeds[n]};
+      reset(episodes_[n], data);
+    } else {
+      api_.set_state(model_.get(), &data, state, mjSTATE_INTEGRATION);
+      step(i, data);
+    }
+    observe(arrays_.observations.data() + area(i, task_.observation_size), data);
+    api_.get_state(model_.get(), &data, state, mjSTATE_INTEGRATION);
+  }
+
+  void reset(MujocoEpisode& episode, mjData& data) {
     const PartScope resetting(TimePart::kResets);
     Rng rng(episode.seed, RandomPurpose::kReset, 0, episode.resets++);
     const double noise = task_.reset_noise;
-    api_.reset_data(model_.get(), data_.get());
-    for (double& position : positions()) position += rng.uniform(-noise, noise);
-    for (double& velocity : velocities()) {
+    api_.reset_data(model_.get(), &data);
+    for (double& position : positions(data)) position += rng.uniform(-noise, noise);
+    for (double& velocity : velocities(data)) {
       velocity = task_.normal_velocity_noise ? noise * static_cast<double>(rng.normal()) : rng.uniform(-noise, noise);
     }
-    api_.forward(model_.get(), data_.get());
-    episode.x = x();
+    api_.forward(model_.get(), &data);
+    episode.x = x(data);
   }
 
   // Returns the cost of control and contacts.
-  double simulate(const float* action) {
+  double simulate(const float* action, mjData& data) {
     double cost = 0.0;
     for (int k = 0; k < task_.action_size; ++k) {
       const double* range = model_->actuator_ctrlrange + 2 * k;
-      data_->ctrl[k] = std::clamp(static_cast<double>(action[k]), range[0], range[1]);
-      cost += task_.control_weight * data_->ctrl[k] * data_->ctrl[k];
+      data.ctrl[k] = std::clamp(static_cast<double>(action[k]), range[0], range[1]);
+      cost += task_.control_weight * data.ctrl[k] * data.ctrl[k];
     }
-    for (int frame = 0; frame < task_.frame_skip; ++frame) api_.step(model_.get(), data_.get());
-    if (task_.contact_weight > 0.0) api_.compute_contact_forces(model_.get(), data_.get());
-    for (const double force : forces()) cost += task_.contact_weight * std::min(force * force, 1.0);
+    for (int frame = 0; frame < task_.frame_skip; ++frame) api_.step(model_.get(), &data);
+    if (task_.contact_weight > 0.0) api_.compute_contact_forces(model_.get(), &data);
+    for (const double force : forces(data)) cost += task_.contact_weight * std::min(force * force, 1.0);
     return cost;
   }
 
-  void step(int i) {
+  void step(int i, mjData& data) {
     const auto n = static_cast<std::size_t>(i);
-    const double cost = simulate(arrays_.actions.data() + area(i, task_.action_size));
-    const double speed = (x() - std::exchange(episodes_[n].x, x())) / (model_->opt.timestep * task_.frame_skip);
-    const bool healthy = task_.healthy(positions(), velocities());
+    const double cost = simulate(arrays_.actions.data() + area(i, task_.action_size), data);
+    const double speed = (x(data) - std::exchange(episodes_[n].x, x(data))) / (model_->opt.timestep * task_.frame_skip);
+    const bool healthy = task_.healthy(positions(data), velocities(data));
     arrays_.rewards[n] =
         static_cast<float>(task_.forward_weight * speed + (healthy ? task_.healthy_reward : 0.0) - cost);
     arrays_.ends[n] = healthy ? 0 : kTerminated;
     if (arrays_.commands[n] == SimulatorCommand::kLastStep) arrays_.ends[n] |= kTruncated;
     if (arrays_.ends[n] == 0) return;
-    observe(arrays_.final_observations.data() + area(i, task_.observation_size));
-    reset(episodes_[n]);
+    observe(arrays_.final_observations.data() + area(i, task_.observation_size), data);
+    reset(episodes_[n], data);
   }
 
-  void observe(float* row) const {
-    for (const double position : positions().subspan(static_cast<std::size_t>(task_.hidden_positions))) {
+  void observe(float* row, mjData& data) const {
+    for (const double position : positions(data).subspan(static_cast<std::size_t>(task_.hidden_positions))) {
       *row++ = static_cast<float>(position);
     }
-    for (const double velocity : velocities()) {
+    for (const double velocity : velocities(data)) {
       *row++ = static_cast<float>(std::clamp(velocity, -task_.velocity_bound, task_.velocity_bound));
     }
-    for (const double force : forces()) *row++ = static_cast<float>(std::clamp(force, -1.0, 1.0));
+    for (const double force : forces(data)) *row++ = static_cast<float>(std::clamp(force, -1.0, 1.0));
   }
 
   const MujocoLibrary& api_ = mujoco_library();
   MujocoTask task_;
   std::shared_ptr<const mjModel> model_;
-  MujocoData data_;
   int state_size_;
   AlignedBuffer<double> states_;
   std::vector<MujocoEpisode> episodes_;

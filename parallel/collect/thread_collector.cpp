@@ -105,18 +105,31 @@ void ThreadCollector::collect_part(Part& part, const std::atomic<bool>& stop) {
 
 ThreadTeam* ThreadCollector::idle_threads() {
   if (plan_.grain > 0) return nullptr;
-  if (!team_) team_.emplace(plan_.workers, waiter_for(plan_.working_together()));
+  if (team_) return &*team_;
+  const Waiter waiter = waiter_for(plan_.working_together());
+  // A helper needs a core of its own. Balancing and early cuts go by each worker's own speed, which help would hide.
+  const bool may_help = plan_.workers > 1 && waiter.spin_seconds > 0.0 && !plan_.by_speed && plan_.cut_share == 0.0;
+  shared_steps_.reset();
+  if (may_help) shared_steps_.emplace(plan_.workers, waiter);
+  team_.emplace(plan_.workers, waiter);
   return &*team_;
 }
 
 double ThreadCollector::collect_in_team(const std::atomic<bool>& stop) {
   double started_seconds = 0.0;
-  idle_threads()->run([&](int worker) {
+  ThreadTeam& team = *idle_threads();
+  if (shared_steps_) shared_steps_->begin_round();
+  team.run([&](int worker) {
     if (worker == 0) started_seconds = monotonic_seconds();
     const bool watched = worker == 0 && sleep_watch_ != nullptr && sleep_watch_->is_due(started_seconds);
     const ThreadClocks before = watched ? clocks_of_this_thread() : ThreadClocks{};
-    for (Part& part : parts_of_worker(worker)) collect_part(part, stop);
+    const std::span<Part> parts = parts_of_worker(worker);
+    {
+      const LoopThreadsScope helpers(shared_steps_ ? shared_steps_->threads_of(worker) : nullptr);
+      for (Part& part : parts) collect_part(part, stop);
+    }
     if (watched) sleep_watch_->add(before, clocks_of_this_thread());
+    if (shared_steps_) parts.back().collecting_seconds += shared_steps_->finish_and_help(worker);
   });
   return started_seconds;
 }

@@ -2,7 +2,8 @@
 // copied.
 //
 // Each worker is a thread of a team (thread_team.hpp) and has a range of environments of its own. A learner with as many
-// threads borrows that team, so nobody has to be woken between collecting and learning.
+// threads borrows that team, so nobody has to be woken between collecting and learning. A worker that has
+// finished helps the others with their steps, where the simulator allows that (shared_steps.hpp).
 //
 // With a grain, the environments are divided into parts of that many, more than there are workers, and a worker that has
 // finished one takes the next that nobody has begun (oneTBB's work stealing): a slow worker then takes fewer, and the
@@ -30,6 +31,7 @@
 #include "parallel/collect/collector.hpp"
 #include "parallel/collect/cut_rounds.hpp"
 #include "parallel/collect/environment_division.hpp"
+#include "parallel/collect/shared_steps.hpp"
 #include "parallel/host/sleep_watch.hpp"
 #include "parallel/transport/thread_team.hpp"
 
@@ -102,7 +104,8 @@ class ThreadCollector final : public Collector {
   tbb::global_control threads_;
   tbb::task_arena arena_;
   CommunicationLedger ledger_;
-  std::optional<ThreadTeam> team_;  // without a grain, from its first use
+  std::optional<ThreadTeam> team_;           // without a grain, from its first use
+  std::optional<SharedSteps> shared_steps_;  // of that team, if its workers may help each other
   SleepWatch* sleep_watch_ = nullptr;
 };
 

@@ -40,6 +40,8 @@ std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, co
   if (!playing.spec.image || playing.spec.module != nullptr) playing.spec.device = Device::kCpu;
   std::vector<PlayedEpisodes> played(static_cast<std::size_t>(parts));
   parallel_for(parts, [&](int part) {
+    // These threads sleep between loops, so they are too slow to share a built-in simulator's single steps.
+    const LoopThreadsScope lending(hides_state ? LoopThreadsScope::current() : nullptr);
     const EnvironmentRange range = environments_of(part, parts, episodes);
     played[static_cast<std::size_t>(part)] = environment.play(playing, parameters.data(), {range.first, range.count},
                                                               c.seed ^ salt, c.evaluation.action, stop);
