@@ -188,7 +188,8 @@ def _suite_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ...]
 def _may_be_refused(study: Study, task: Task, only: tuple[str, ...]) -> bool:
     """Whether this call runs a stopwatch with more than two workers. Its presets have sizes that not all counts fit."""
     if only:
-        is_chosen = study.name in {name.partition(".")[0] for name in only}
+        used = [group for other in task.studies if other.name in only for group in other.uses]
+        is_chosen = study.name in {name.partition(".")[0] for name in (*only, *used)}
     else:
         is_chosen = task.profile.name not in study.on_request_in
     return is_chosen and any(STOPWATCH in cell.shows and cell.workers > 2 for cell in study.cells_on(task.build))

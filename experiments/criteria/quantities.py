@@ -20,6 +20,7 @@ TRAFFIC_KINDS = ("weights", "trajectories", "gradients", "control")
 # The quantity of each loss, which is a function of both records of a pair.
 LOSS_QUANTITIES = {loss: f"{loss}_loss" for loss in LOSS_NAMES}
 COMMAND_QUANTITIES = ("cpu_seconds", "peak_bytes", "reported_communication_share")
+COPIES_QUANTITIES = ("copies_gain", "slowest_copy_gain")
 LAST_EPISODES = 100
 # Counts of updates a step that differ by less than this factor are the same work.
 SAME_WORK = 1.05
@@ -318,6 +319,31 @@ def _amdahl_limit(subject: Record, baseline: Record) -> float:
     return serial_seconds / least_seconds
 
 
+def _common_turns(copies: Record, baseline: Record) -> tuple[float, list[list[float]]]:
+    """The serial run's seconds in the turns that the copies took in full, and each copy's seconds in each of them."""
+    # The first span is the start-up. The copies' last turn may have fewer rounds than the serial run's.
+    turns = slice(1, copies["turns"]["count"])
+    by_copy = [[seconds for _, seconds in spans[turns]] for spans in copies["turns"]["spans_by_copy"]]
+    return sum(seconds for _, seconds in baseline["turns"]["spans"][turns]), by_copy
+
+
+def _copies_gain(copies: Record, baseline: Record) -> float:
+    """The sum of the speeds of independent runs that work at the same time, over the speed of one run alone."""
+    serial_seconds, by_copy = _common_turns(copies, baseline)
+    return sum(serial_seconds / sum(turns) for turns in by_copy)
+
+
+def _slowest_copy_gain(copies: Record, baseline: Record) -> float:
+    """Their gain if each turn lasted until its slowest copy had finished, as a synchronous round does."""
+    serial_seconds, by_copy = _common_turns(copies, baseline)
+    return len(by_copy) * serial_seconds / sum(map(max, zip(*by_copy, strict=True)))
+
+
+def _phase_share(phases: tuple[str, ...], record: Record) -> float:
+    """The share of a whole run's seconds, from its launch to its exit."""
+    return float(sum(record["seconds"][phase] for phase in phases) / whole_run_seconds(record))
+
+
 _STANDARD: dict[str, tuple[kinds.QuantityKind, Function]] = {
     "steps_per_second": (kinds.SPEED, itemgetter("steps_per_second")),
     "updates_per_second": (kinds.SPEED, itemgetter("updates_per_second")),
@@ -338,6 +364,10 @@ _STANDARD: dict[str, tuple[kinds.QuantityKind, Function]] = {
     "whole_run_seconds": (kinds.SECONDS, whole_run_seconds),
     "trained_steps": (kinds.STEPS, _trained_steps),
     "amdahl_limit": (kinds.TIME_RATIO, _amdahl_limit),
+    "copies_gain": (kinds.TIME_RATIO, _copies_gain),
+    "slowest_copy_gain": (kinds.TIME_RATIO, _slowest_copy_gain),
+    "stepping_share": (kinds.TIME_SHARE, partial(_phase_share, ("collect", "evaluate"))),
+    "evaluating_share": (kinds.TIME_SHARE, partial(_phase_share, ("evaluate",))),
     "steps_per_second_from_launch": (kinds.WHOLE_RUN_SPEED, _steps_per_second_from_launch),
     "step_bytes": (kinds.BYTES, _step_bytes),
     "last_return": (kinds.RETURN, _last_return),

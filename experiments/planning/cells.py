@@ -19,7 +19,7 @@ REPLICATES = 6
 _TAKEN_AS_GIVEN = (
     *("unavailable", "near_cores", "kind", "when_oversubscribed", "needs_cores", "first_seed", "shared_launch"),
     *("headline_replicates", "warm", "control", "scaling", "target_return", "tuning_seeds", "only_with_gpu"),
-    *("turn_rounds", "most_workers", "workers_divide", "blocking_share"),
+    *("turn_rounds", "most_workers", "workers_divide", "blocking_share", "copies"),
 )
 # A mode's options are checked here, since a misspelt mode would otherwise be dropped from the plan as unsupported.
 # Study files are also read where no program is built, so a test checks that they have all of `prl list`.
@@ -81,6 +81,17 @@ def _check_one_seed(group: Table, options: Table, is_program: bool) -> None:
         raise ValueError("with turn_rounds, a stopwatch times one seed in every row: give only the group a fixed seed")
 
 
+def _check_copies(name: str, keys: Table, options: Table) -> None:
+    """Checks that copies can be compared with the serial run of their group, turn by turn."""
+    if listed(keys.get("shows", ())) != (STOPWATCH,) or "turn_rounds" not in keys:
+        raise ValueError('copies take turns with whole trainings: give the group shows = ["stopwatch"] and turn_rounds')
+    if keys["copies"] == "{workers}" and "{workers}" not in name:
+        raise ValueError('copies = "{workers}" needs {workers} in the cell\'s name')
+    common = _training_options("", keys.get("options", {}))
+    if own := sorted(key for key in options if options[key] != common.get(key) and key != "stop-after"):
+        raise ValueError(f"copies repeat the group's serial run, and may only add stop-after: omit '{own[0]}'")
+
+
 def _configuration(prefix: str, name: str, group: str, content: Table) -> Configuration:
     overridden, given = split_cell(content, content["cells"][name])
     keys = {**content, **overridden}
@@ -95,6 +106,8 @@ def _configuration(prefix: str, name: str, group: str, content: Table) -> Config
             keys["kind"] = "timing"
     else:
         options = _training_options(name, given)
+    if "copies" in keys:
+        _check_copies(name, keys, options)
     if STOPWATCH in (*listed(content.get("shows", ())), *listed(keys.get("shows", ()))):
         _check_stopwatch(content, keys)
         if "turn_rounds" in keys:
@@ -122,7 +135,7 @@ def _configuration(prefix: str, name: str, group: str, content: Table) -> Config
         omit_in=listed(keys.get("omit_in", ())),
         fixed_seeds="first_seed" in keys,
         baseline=keys.get("baseline", ""),
-        shows=listed(keys.get("shows", SHOWN)),
+        shows=() if "copies" in keys else listed(keys.get("shows", SHOWN)),
         worker_counts=tuple(sorted(set(keys.get("worker_counts", ())))),
         hosts=ALL_HOSTS if hosts == "all" else hosts,
         **{key: keys[key] for key in _TAKEN_AS_GIVEN if key in keys},

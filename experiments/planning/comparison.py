@@ -16,7 +16,7 @@ from functools import cache
 from typing import Any
 
 from experiments.criteria.kinds import SUCCESS
-from experiments.criteria.quantities import BOUNDS, LOSS_QUANTITIES, QUANTITIES, QUANTITY_KINDS
+from experiments.criteria.quantities import BOUNDS, COPIES_QUANTITIES, LOSS_QUANTITIES, QUANTITIES, QUANTITY_KINDS
 from experiments.planning.configuration import fill
 from experiments.planning.size_limit import MOST_COMPARISONS, MOST_TABLE_ENTRIES, check_count
 
@@ -184,7 +184,7 @@ def _check_functions(declaration: Declaration) -> None:
             f"a seed that misses the target has infinite {declaration.quantity}, and so no geometric mean: "
             "give restricted_steps_to_target or restricted_seconds_from_launch"
         )
-    is_of_pairs = declaration.quantity in (*LOSS_QUANTITIES.values(), "amdahl_limit")
+    is_of_pairs = declaration.quantity in (*LOSS_QUANTITIES.values(), *COPIES_QUANTITIES, "amdahl_limit")
     if is_of_pairs and (declaration.estimator != "of_pairs" or declaration.inverse):
         raise ValueError(f"{declaration.quantity} needs a baseline and the estimator of_pairs, without 'inverse'")
     kind = QUANTITY_KINDS.get(declaration.quantity)

@@ -29,6 +29,7 @@ class Outline:
     method: Sequence[str] = ()
     folds: Sequence[Fold] = ()
     omits: Sequence[str] = ()  # patterns of the standard tables and figures that are saved but not shown
+    also_open: Sequence[str] = ()  # the further tables and figures that are not collapsed
 
     def omitted(self, name: str) -> bool:
         return any(fnmatchcase(name, pattern) for pattern in self.omits)

@@ -22,7 +22,7 @@ SEEDS_STUDY = "ppo_seeds"
 STOPWATCH_STUDY = "stopwatch"
 HEADLINE_GROUP = "cheetah"
 # No run continues after this many seconds. The plan is sized to end sooner on two slow cores.
-MEASURING_SECONDS = 360.0
+MEASURING_SECONDS = 380.0
 _CURVE_SECONDS = 240.0  # the extra time on a machine that has enough cores for the scaling curve
 _GPU_SECONDS = 180.0  # the extra time on a machine that can learn on a GPU
 _FEWEST_CURVE_CORES = 4

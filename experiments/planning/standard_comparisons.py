@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from experiments.criteria.quantities import COMMAND_QUANTITIES, LOSS_QUANTITIES, TRAFFIC_KINDS
+from experiments.criteria.quantities import COMMAND_QUANTITIES, COPIES_QUANTITIES, LOSS_QUANTITIES, TRAFFIC_KINDS
 from experiments.planning.comparison import MODE_OPTIONS, Declaration
 from experiments.planning.configuration import STOPWATCH, Configuration, fill
 
@@ -27,8 +27,9 @@ _TRAFFIC = (
 )
 _THREAD_TRAFFIC = ("thread_gradient_bytes", "thread_exchange_share")
 _OF_COMMANDS = ("command_seconds", *COMMAND_QUANTITIES)
+_SHARES_OF_A_RUN = ("stepping_share", "evaluating_share")
 # Studies that were written for earlier releases may use these ids for comparisons of their own.
-_UNRESERVED = frozenset({*LOSS_QUANTITIES.values(), *_THREAD_TRAFFIC, "start_up_seconds"})
+_UNRESERVED = frozenset({*LOSS_QUANTITIES.values(), *_THREAD_TRAFFIC, *_SHARES_OF_A_RUN, "start_up_seconds"})
 # The quantity and the estimator of each standard comparison.
 STANDARD = {
     "throughput": ("steps_per_second", "typical"),
@@ -50,6 +51,7 @@ STANDARD = {
     "last_error": ("last_error", "mean"),
     "last_error_gain": ("last_error", "paired_difference"),
     **{name: (name, "typical") for name in (*_PHASES, *_TRAFFIC, *_THREAD_TRAFFIC, "start_up_seconds")},
+    **{name: (name, "typical") for name in _SHARES_OF_A_RUN},
     "command_seconds": ("wall_seconds", "typical"),
     **{name: (name, "typical") for name in COMMAND_QUANTITIES},
     **{name: (name, "of_pairs") for name in LOSS_QUANTITIES.values()},
@@ -154,7 +156,7 @@ def _stopwatch(study: str, group: list[Configuration]) -> Iterator[Declaration]:
     arguments = {"target": cells[0].target_return, "in_a_row": _IN_A_ROW}
     if cells[0].times_whole_runs:
         yield _declare(study, "held_share", cells, arguments=arguments)
-        for name in ("run_seconds", "run_steps", "transfer_share"):
+        for name in ("run_seconds", "run_steps", "transfer_share", *_SHARES_OF_A_RUN):
             yield _declare(study, name, cells)
         return
     for name in ("launch_seconds", "held_share", "held_steps"):
@@ -217,6 +219,18 @@ def _against(study: str, subjects: list[Configuration], baseline: Configuration,
         )
 
 
+def _of_copies(study: str, cells: Sequence[Configuration]) -> Iterator[Declaration]:
+    """What independent copies gain over their group's serial run. Raises ValueError if the group has none."""
+    for cell in (cell for cell in cells if cell.copies):
+        rows = [other for other in cells if other.group == cell.group and other.shows]
+        serial = [other.name for other in rows if _is_serial(other) and not _differences(other, cell) - {"stop-after"}]
+        if not serial:
+            raise ValueError(f"groups.{cell.group}: copies are compared with a serial run: add the cell serial = {{}}")
+        for name in COPIES_QUANTITIES:
+            sides = ((cell.name,), (serial[0],))
+            yield Declaration(f"{study}.{name}", study, name, *sides, ("stop-after",), "of_pairs", optional=True)
+
+
 def _named(name: str, cells: Sequence[Configuration]) -> Configuration:
     for cell in cells:
         if name == cell.name or re.fullmatch(re.escape(cell.name).replace(r"\{workers\}", r"\d+"), name):
@@ -248,7 +262,7 @@ def standard_comparisons(
     """The standard comparisons that a study needs beside those that it has `declared`. Raises ValueError."""
     shown = [cell for cell in cells if cell.shows and not cell.control]
     speedups = [declaration for declaration in declared if declaration.id == f"{study_name}.speedup"]
-    found: list[Declaration] = []
+    found = list(_of_copies(study_name, cells))
     for group_name in dict.fromkeys(cell.group for cell in shown):
         group = [cell for cell in shown if cell.group == group_name]
         found += _of_each(study_name, group)

@@ -89,6 +89,7 @@ class Study:
     outline: Outline | None = None
     from_mode_lists: frozenset[str] = frozenset()  # the names of the cells that a group's key `modes` has added
     serves_claims: dict[str, bool] = field(default_factory=dict)  # by group, where the file says so
+    uses: tuple[str, ...] = ()  # the groups of other studies whose runs its page shows, as STUDY.GROUP
 
     def experiment(self, name: str) -> Experiment:
         return next(experiment for experiment in self.experiments if experiment.id == name)
@@ -126,7 +127,8 @@ class Study:
                     own_names.add(name)
                 elif name in own_names:
                     continue
-                cells.append(self._placed(replace(cell, name=name, options=options)))
+                copies = int(fill(str(cell.copies), values))
+                cells.append(self._placed(replace(cell, name=name, options=options, copies=copies)))
         if twice := [name for name, count in Counter(cell.name for cell in cells).items() if count > 1]:
             raise ValueError(f"{self.path}: two cells are named '{twice[0]}' once {{workers}} is filled in: rename one")
         return cells
@@ -205,6 +207,8 @@ class Study:
         sources += (inputs or Inputs()).digest(cell.program, arguments)
         if cell.turn_rounds:
             sources += f"turns of {cell.turn_rounds} rounds"
+        if cell.copies:
+            sources += f"{cell.copies} copies"
         if cell.hosts <= 1:
             return planned_run(cell, replicate, arguments, seconds, build, cell.program, cell.record_kind, sources)
         # Without the hosts' names, so that a requeued job resumes on other nodes.
@@ -351,6 +355,8 @@ def _parse(path: Path, source: str, outside: bool) -> Study:
         raise ValueError(f"directory: there is no folder {directory}")
     if "page" in data and outside:
         raise ValueError("only a study in the tree can have a [page]")
+    if "uses" in data and outside:
+        raise ValueError("only a study in the tree can use another's runs: omit the key 'uses'")
     if "directory" in data and not outside:
         raise ValueError("the key 'directory' is for a study that --study names")
     amounts = data.get("profiles") or {profile: {} for profile in profile_names()}
@@ -388,6 +394,7 @@ def _parse(path: Path, source: str, outside: bool) -> Study:
         outline=outline_of(data),
         from_mode_lists=_cells_from_mode_lists(name, data, groups),
         serves_claims={group: keys["serves_claims"] for group, keys in groups.items() if "serves_claims" in keys},
+        uses=tuple(data.get("uses", ())),
     )
     if directory:
         import_functions(study.declared_with_functions, directory)

@@ -64,6 +64,7 @@ CELL_KEYS = {
     "hosts": _either(_POSITIVE, _Kind('"all"', lambda value: value == "all")),
     "worker_counts": _list_of(_POSITIVE, "a list of whole numbers from 1"),
     **dict.fromkeys(("most_workers", "workers_divide"), _POSITIVE),
+    "copies": _either(_POSITIVE, _Kind('"{workers}"', lambda value: value == "{workers}")),
     # The key near_cores has no effect, and is accepted for released study files.
     **dict.fromkeys(("near_cores", "only_with_gpu"), _FLAG),
     **dict.fromkeys(("when_oversubscribed", "headline_replicates", "tuning_seeds"), _COUNT),
@@ -87,7 +88,7 @@ _STUDY_KEYS = {
     **dict.fromkeys(("title", "question", "amounts", "directory", "left_out_for"), _TEXT),
     **dict.fromkeys(("order", "target_return"), _NUMBER),
     **dict.fromkeys(("options", "groups", "profiles", "page"), _TABLE),
-    **dict.fromkeys(("tables", "left_out"), _TEXTS),
+    **dict.fromkeys(("tables", "left_out", "uses"), _TEXTS),
     **dict.fromkeys(("headline", "standard"), _FLAG),
     "on_request_in": _NAMES,
     "experiment": _TABLES,
@@ -111,7 +112,7 @@ _ROW_KEYS = {
 }
 _PAGE_KEYS = {
     **dict.fromkeys(("figure", "table"), _TEXT),
-    **dict.fromkeys(("findings", "method", "omits"), _TEXTS),
+    **dict.fromkeys(("findings", "method", "omits", "also_open"), _TEXTS),
     "fold": _TABLES,
 }
 _FOLD_KEYS = {"title": _TEXT, "text": _TEXT, "criteria": _TEXTS, "shows": _TEXTS}
@@ -202,7 +203,7 @@ def split_cell(group: Table, cell: Table) -> tuple[dict[str, Any], dict[str, Any
     options = {**group.get("options", {}), **cell}
     keys = set(CELL_KEYS)
     if options.get("program", group.get("program")):
-        keys.remove("hosts")  # another program may have an option of this name
+        keys -= {"hosts", "copies"}  # another program may have options of these names
     elif "command" in options or "command" in group:
         keys.update(COMMAND_KEYS)
     return {key: options.pop(key) for key in sorted(keys) if key in options}, options

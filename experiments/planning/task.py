@@ -95,7 +95,8 @@ class Task:
     def chosen(self, stage: Stage) -> bool:
         """Whether this call runs the stage. The plan keeps all stages, so the report keeps earlier calls' results."""
         if self.only:
-            return stage.control or stage.study in self.only or f"{stage.study}.{stage.group}" in self.only
+            used = [group for study in self.studies if study.name in self.only for group in study.uses]
+            return stage.control or stage.study in self.only or f"{stage.study}.{stage.group}" in (*self.only, *used)
         return not any(study.name == stage.study and self.profile.name in study.on_request_in for study in self.studies)
 
     def serving_claims(self, stages: Sequence[Stage]) -> list[Stage]:

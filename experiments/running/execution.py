@@ -20,6 +20,7 @@ from typing import Any
 from experiments.command.progress import what_was_read
 from experiments.machine.build import Build
 from experiments.machine.hosts import command_across
+from experiments.running.copies import Copies
 from experiments.running.freshness import RecordError, append_fields, check_provenance, is_fresh, read_measurement, remove_stale
 from experiments.planning.runs import THEN, Run, Stage
 from experiments.running.import_path import import_settings
@@ -96,7 +97,8 @@ class Execution:
             return True
 
     def command(self, run: Run) -> list[str]:
-        style = "plain" if getattr(run.cell, "times_whole_runs", False) else "none"
+        is_watched = getattr(run.cell, "times_whole_runs", False) or getattr(run.cell, "copies", 0)
+        style = "plain" if is_watched else "none"
         progress = () if run.program else ("--progress", style)
         record = os.path.relpath(self.running / run.record)
         command = [*import_settings(run.program), *self.words(run), *progress, "--record", record]
@@ -189,7 +191,8 @@ class Execution:
         launches = []
         for run in runs:
             command = [*self._scratch.mpi_settings, *self.command(run)]
-            program = WarmProgram(folder=self._scratch.folder)
+            copies = getattr(run.cell, "copies", 0)
+            program = Copies(copies, self._scratch.folder) if copies else WarmProgram(folder=self._scratch.folder)
             launches.append(Launch(command, partial(self._allowed_seconds, run), program=program))
             if taking.whole_runs:
                 self._whole_runs[run.record] = launches[-1]
@@ -211,6 +214,8 @@ class Execution:
             turns: dict[str, Any] = {"count": launch.turns, "rows_alive": launch.rows_alive, "started_alone": launch.started_alone}
             if taking.whole_runs:
                 turns["spans"] = launch.program.spans
+            if isinstance(launch.program, Copies):
+                turns["spans_by_copy"] = launch.program.spans_by_copy
             reason = launch.failure or self._accept(run, seen | {"turns": turns})
             own_seconds = launch.seconds if taking.whole_runs else seconds / len(runs)
             self._note(run, reason, own_seconds, 1.0, progress)

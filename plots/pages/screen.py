@@ -20,7 +20,7 @@ from plots.pages.not_run import without_empty_rows
 from plots.pages.phase_bars import bars_text
 from plots.pages.scaling_curve import curve_screen_blocks
 from plots.pages.settings import cores_and_cpu
-from plots.pages.standard import whole_runs
+from plots.pages.standard import copies, whole_runs
 from plots.pages.standard.groups import Group
 from plots.records import RecordSet
 from plots.render.blocks import Block, Paragraph, Table
@@ -87,7 +87,8 @@ def headline_text(group: Group) -> str:
         return "\n".join(blocks_for_terminal([Paragraph(sentence)], QUICK_WIDTH) for sentence in sentences)
 
     task = f"{literal(group.title)} to a return of {group.measured[0].target:,g}"
-    remarks = " ".join(["The limit is by Amdahl's law.", *whole_runs.row_remarks(group)])
+    limits = ["The limit is by Amdahl's law.", *copies.sentences(group, brief=True)]
+    remarks = " ".join([*limits, *whole_runs.row_remarks(group)])
     findings = wrapped(*whole_runs.fastest_sentences(group), *whole_runs.gpu_sentences(group), remarks)
     return "\n".join([wrapped(task, f"on {cores_and_cpu(group.records)}"), bars_text(group), "", findings])
 

@@ -41,7 +41,7 @@ def section_blocks(study: Study, documents: Documents, records: RecordSet, state
     if special_blocks := own_function(study, "special_blocks"):
         made += filter(None, special_blocks(study, documents, records))
     folded = {name for fold in outline.folds for name in fold.shows}
-    opening = {"", outline.figure, outline.table} - folded
+    opening = {"", outline.figure, outline.table, *outline.also_open} - folded
     blocks = [block for block in made if _name(block) in opening]
     if study.standard:
         blocks += _without(standard.standard_blocks(study, records), outline)

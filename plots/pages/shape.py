@@ -64,7 +64,7 @@ def _folded(blocks: Sequence[Block]) -> list[Block]:
     return folds
 
 
-def shaped(section: Sequence[Block], figure: str = "", table: str | None = "") -> Shape:
+def shaped(section: Sequence[Block], figure: str = "", table: str | None = "", also_open: Sequence[str] = ()) -> Shape:
     """Arranges a section's blocks around its first question and the named figure and table.
 
     If the figure or table is missing, the first one takes its place. If `table` is None, all tables are collapsed.
@@ -76,6 +76,8 @@ def shaped(section: Sequence[Block], figure: str = "", table: str | None = "") -
     # A table of speedups that is not collapsed is followed by the table of their overheads.
     explanations = [block.id.removesuffix(".speedup") + ".losses" for block in tables[:1]]
     shown += [block for block in tables[1:] if block.id in explanations]
+    named = {block.name: block for block in figures} | {block.id: block for block in tables}
+    shown += [named[name] for name in also_open if name in named and named[name] not in shown]
     shown = [*filter(is_of_stopwatch, section), *(block for block in shown if not is_of_stopwatch(block))]
     sentences = tuple(item for block in _all(section, Answer) for item in block.items)
     answer = Answer(sentences or ("These records do not answer this question.",))

@@ -205,7 +205,7 @@ def build_page(material: Material, amendments: Amendments, study: Study) -> Stud
         section = [*section, Caveat("Some estimates fail a check and decide nothing; see 'Failed checks'."), *failed]
     evidence = [block for claim in claims for block in claim_section(material, amendments, claim)]
     not_run = not_run_blocks([*section, *evidence])
-    shape = shaped(section, outline.figure, outline.table)
+    shape = shaped(section, outline.figure, outline.table, outline.also_open)
     title = Heading(1, literal(study.title))
     age = [*earlier_release(material), *stale_blocks(material.records, study.name)]
     top = [title, *shape.opening, *age]

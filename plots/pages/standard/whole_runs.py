@@ -8,14 +8,14 @@ from dataclasses import replace
 from typing import Any
 
 from experiments.criteria.quantities import QUANTITIES
-from experiments.planning.quick import STOPWATCH_STUDY
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
+from plots.pages.standard import copies
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.notes import listed
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
 from plots.pages.standard.tables import Column, estimate_column
-from plots.render.blocks import Row, Table, TableCommand
+from plots.render.blocks import Block, Listing, Row, Table, TableCommand
 from plots.render.formats import NOTHING, hundredths_with_interval, number, percent, whole
 from plots.render.text import literal
 from prl.modes import with_usual_spelling
@@ -77,8 +77,8 @@ def _has_failed(group: Group, cell: Cell) -> bool:
 
 
 def _is_gpu_row(group: Group, cell: Cell) -> bool:
-    """Whether this is the built-in study's row on a GPU, which is to train the serial run's steps."""
-    return group.study == STOPWATCH_STUDY and cell.configuration.get("device", "cpu") != "cpu"
+    """Whether this is a built-in study's row on a GPU, which is to train the serial run's steps."""
+    return not group.is_users and cell.configuration.get("device", "cpu") != "cpu"
 
 
 def _has_other_steps(group: Group, cell: Cell) -> bool:
@@ -187,6 +187,11 @@ def command(group: Group) -> TableCommand:
     return TableCommand(tuple(map(literal, lines)))
 
 
+def folded_blocks(group: Group, name: str) -> list[Block]:
+    """The group's table under another name, and its command, for a page that collapses them."""
+    return [replace(table(group), id=name), Listing(command(group).lines)]
+
+
 def fastest_sentences(group: Group) -> Iterator[str]:
     """Names the fastest row by its options, and the rows that are too close to tell from it."""
     if len(ranked := ranked_rows(group)) < 2:
@@ -228,7 +233,7 @@ def gpu_sentences(group: Group) -> Iterator[str]:
 
 
 def sentence(group: Group) -> str:
-    return " ".join([_speedup_sentence(group), *gpu_sentences(group)])
+    return " ".join([_speedup_sentence(group), *copies.sentences(group), *gpu_sentences(group)])
 
 
 def _speedup_sentence(group: Group) -> str:

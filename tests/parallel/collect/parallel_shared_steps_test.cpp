@@ -5,7 +5,7 @@
 
 #include "parallel/collect/shared_steps.hpp"
 #include "parallel/transport/thread_team.hpp"
-#include "tests/support/catch.hpp"
+#include "tests/support/catch2.hpp"
 
 namespace {
 

@@ -1,0 +1,100 @@
+"""The speedups beside Amdahl's law, and each algorithm's learning curve.
+
+    speedup <= 1 / (1 - c + c / W)
+
+for W rollout workers, where the serial run collects for the share c of its time (Amdahl, 1967).
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from functools import partial
+
+import numpy as np
+from matplotlib.axes import Axes
+from matplotlib.ticker import EngFormatter, MaxNLocator, PercentFormatter
+
+from experiments.criteria.quantities import evaluation_returns, evaluation_steps
+from plots.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas
+from plots.figures.drawing import BLACK, GREY, MODE_COLOURS
+from plots.render.blocks import Figure
+from plots.studies.algorithms.trainings import Training
+
+_MODE_LOOKS = {
+    "threads": {"marker": "o", "label": "threads, which divide the collecting"},
+    "auto": {"marker": "D", "label": "auto, which also divides the learning"},
+}
+_NAME_GAP = 0.042  # the least distance between two names, as a share of the horizontal axis
+
+
+def spread_places(places: Sequence[float], gap: float) -> list[float]:
+    """Moves ascending places between 0 and 1 until neighbours are `gap` apart, without leaving that range."""
+    spread = list(places)
+    for index in range(1, len(spread)):
+        spread[index] = max(spread[index], spread[index - 1] + gap)
+    limit = 1.0
+    for index in reversed(range(len(spread))):
+        spread[index] = min(spread[index], limit)
+        limit = spread[index] - gap
+    return spread
+
+
+def _draw_names(axes: Axes, trainings: Sequence[Training]) -> None:
+    """Writes the names above the plot, each with a line down to its algorithm's points."""
+    ordered = sorted(trainings, key=lambda training: training.collecting_share)
+    shares = [training.collecting_share for training in ordered]
+    above = axes.get_xaxis_transform()
+    for training, share, place in zip(ordered, shares, spread_places(shares, _NAME_GAP), strict=True):
+        axes.plot([share, share, place], [0, 0.97, 1.03], color=GREY, linewidth=0.5, transform=above, clip_on=False)
+        axes.text(place, 1.04, training.algorithm, transform=above, rotation=90, ha="center", va="bottom")
+
+
+def _draw_speedups(trainings: Sequence[Training], workers: int, copies_gain: float | None, wide: bool) -> Figure:
+    with open_canvas("algorithms-amdahl", (9.0 if wide else PHONE_INCHES, 5.8)) as canvas:
+        (axes,) = canvas.panels
+        _draw_names(axes, trainings)
+        for mode, look in _MODE_LOOKS.items():
+            timed = [training for training in trainings if training.speedup(mode)]
+            shares = [training.collecting_share for training in timed]
+            speedups = [training.speedup(mode) or math.nan for training in timed]
+            axes.plot(shares, speedups, linestyle="", markersize=7, color=MODE_COLOURS[mode], zorder=3, **look)
+        curve = np.linspace(0, 1, 101)
+        limit = f"limit of {workers} rollout workers (Amdahl's law)"
+        axes.plot(curve, 1 / (1 - curve + curve / workers), color=BLACK, linewidth=1.4, label=limit)
+        if copies_gain:
+            axes.axhline(copies_gain, color=GREY, linestyle="--", linewidth=1.4, label="independent runs of PPO")
+        axes.set(xlim=(-0.02, 1.02), ylabel="measured speedup over the serial run")
+        axes.set_xlabel("share of the serial run that is spent collecting")
+        axes.xaxis.set_major_formatter(PercentFormatter(1))
+        axes.grid(False, axis="x")
+        canvas.legend(columns=2 if wide else 1)
+        caption = "Each algorithm trains to its target once in each mode. Processes and MPI are in the table."
+        return canvas.figure(caption, "Each algorithm's speedup over its share of collecting, with Amdahl's curve")
+
+
+def speedup_figure(trainings: Sequence[Training], workers: int, copies_gain: float | None) -> Figure:
+    return for_both_widths(partial(_draw_speedups, trainings, workers, copies_gain))
+
+
+def _draw_curves(trainings: Sequence[Training], wide: bool) -> Figure:
+    columns = min(len(trainings), 4 if wide else 2)
+    rows = math.ceil(len(trainings) / columns)
+    inches = (WIDE_INCHES if wide else PHONE_INCHES, 0.7 + 1.7 * rows)
+    with open_canvas("algorithms-curves", inches, nrows=rows, ncols=columns) as canvas:
+        for axes, training in zip(canvas.panels, trainings, strict=False):
+            record = training.serial.record
+            axes.plot(evaluation_steps(record), evaluation_returns(record), color=BLACK, linewidth=1.2)
+            axes.axhline(training.serial.target or 0, color=GREY, linewidth=1, linestyle="--", label="target")
+            axes.set_title(f"{training.algorithm}\n{training.task}", fontsize=9)
+            axes.set_xlim(left=0)
+            axes.xaxis.set_major_locator(MaxNLocator(3))
+            axes.xaxis.set_major_formatter(EngFormatter(sep=""))
+        canvas.drawing.supylabel("evaluation return", fontsize=10)
+        canvas.legend(columns=1, note="The horizontal axes count environment steps.")
+        caption = "Each curve is the timed seed's serial run. A mode with the same digest has the same curve."
+        return canvas.figure(caption, "The evaluation return over environment steps, for each algorithm")
+
+
+def curves_figure(trainings: Sequence[Training]) -> Figure:
+    return for_both_widths(partial(_draw_curves, trainings))

@@ -1,0 +1,79 @@
+"""The tables of speedup, convergence and communication, with a row for each algorithm."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from plots.estimates.estimates import Estimates
+from plots.records import RecordSet
+from plots.render.blocks import Row, Table, figures_table
+from plots.render.formats import NOTHING, hundredths_with_interval, number, percent, tenths, whole
+from plots.render.text import literal
+from plots.studies.algorithms.trainings import MODE_HEADINGS, Training
+
+_COMMUNICATION = ("step_bytes", "transfer_share", "waiting_share")
+
+
+def _speedup_cell(training: Training, mode: str) -> str:
+    speedup = training.estimate(mode, "run_speedup")
+    return hundredths_with_interval(speedup) if speedup else NOTHING
+
+
+def speedup_table(trainings: Sequence[Training], workers: str) -> Table:
+    modes = [mode for mode in MODE_HEADINGS if mode != "gpu" or any(mode in training.rows for training in trainings)]
+    rows = []
+    for training in trainings:
+        seconds = tenths(training.serial.estimates["run_seconds"].value)
+        cells = [training.algorithm, literal(training.task), seconds, percent(training.collecting_share)]
+        rows.append(Row((*cells, *(_speedup_cell(training, mode) for mode in modes))))
+    columns = ("algorithm", "task", "serial seconds", "collecting", *(MODE_HEADINGS[mode] for mode in modes))
+    title = f"Speedup of a whole training over the serial run, with {workers}"
+    return figures_table("algorithms.speedup", title, columns, rows, texts=2)
+
+
+def convergence_table(trainings: Sequence[Training]) -> Table:
+    rows = []
+    for training in trainings:
+        estimates = training.serial.estimates
+        steps = estimates["run_steps"].value
+        cells = (
+            training.algorithm,
+            training.target_source,
+            min(training.digests) if len(training.digests) == 1 else "not the same",
+            number(training.serial.target or 0, 2),
+            whole(steps) if training.holds_target else "missed",
+            whole(steps / estimates["run_seconds"].value),
+            percent(estimates["evaluating_share"].value),
+        )
+        rows.append(Row(cells))
+    columns = ("algorithm", "source of the target", "digest", "target", "steps", "serial steps/s", "evaluating")
+    title = "Convergence: environment steps until the target is held, which are the same in every CPU mode"
+    return figures_table("algorithms.convergence", title, columns, rows, texts=3)
+
+
+def _communication_cells(records: RecordSet, cell: str) -> list[str]:
+    if not cell:
+        return [NOTHING] * len(_COMMUNICATION)
+    study = cell.partition(".")[0]
+    step_bytes, *shares = (Estimates(records).of(f"{study}.{name}", cell) for name in _COMMUNICATION)
+    cells = [number(step_bytes.value) if step_bytes else NOTHING]
+    return cells + [percent(share.value) if share else NOTHING for share in shares]
+
+
+def _all_reduce_cell(records: RecordSet, training: Training) -> str:
+    """The algorithm's short timing with the most ranks, or '' if it has none."""
+    prefix = f"algorithms.all_reduce-{training.serial.configuration['algorithm']}-"
+    timed = [cell for cell in records.runs if cell.startswith(prefix)]
+    return max(timed, key=lambda cell: int(cell.removeprefix(prefix)), default="")
+
+
+def communication_table(trainings: Sequence[Training], records: RecordSet) -> Table:
+    rows = []
+    for training in trainings:
+        of_rollouts = _communication_cells(records, training.rows["mpi"].name if "mpi" in training.rows else "")
+        of_all_reduce = _communication_cells(records, _all_reduce_cell(records, training))
+        rows.append(Row((training.algorithm, *of_rollouts, *of_all_reduce)))
+    figures = ("bytes per step", "transfer", "waiting")
+    columns = ("algorithm", *(f"{way}: {figure}" for way in ("rollouts", "all-reduce") for figure in figures))
+    title = "Communication with MPI: the first rank's bytes for each environment step, and shares of its training time"
+    return figures_table("algorithms.communication", title, columns, rows)

@@ -1,0 +1,100 @@
+"""Independent copies of a training: their turns in a real run, and their gain from scripted times."""
+
+import json
+from itertools import pairwise
+
+import pytest
+from matplotlib.figure import Figure
+from program import PRL
+
+from experiments import reproduce
+from experiments.criteria.quantities import QUANTITIES
+from experiments.planning.study import load_study
+from plots.report import write_report
+
+STUDY = """
+[groups.pole]
+shows = ["stopwatch"]
+target_return = 1000
+replicates = 1
+turn_rounds = 2
+
+[groups.pole.options]
+env = "CartPole-v1"
+hidden = [8]
+envs = 4
+steps-per-round = 64
+rounds = 10
+evaluate-every = 2
+seed = 7
+
+[groups.pole.cells]
+serial = {}
+threads = { collect = "threads", workers = 2 }
+copies = { copies = 3, stop-after = 7 }
+"""
+
+
+@pytest.fixture(scope="module")
+def records(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("copies")
+    (folder / "mine.toml").write_text(STUDY)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(reproduce, "report", lambda _: None)
+        arguments = ["--study", str(folder / "mine.toml"), "--output", str(folder), "--prl", str(PRL)]
+        assert reproduce.main(arguments) == 0
+    return folder / "records"
+
+
+def record_of(records, cell):
+    (path,) = records.glob(f"mine.pole-{cell}.*")
+    return path, json.loads(path.read_text())
+
+
+def test_all_copies_take_each_turn_together_and_no_other_row_works_meanwhile(records):
+    turns = record_of(records, "copies")[1]["turns"]
+    assert [len(spans) for spans in turns["spans_by_copy"]] == [turns["count"] + 2] * 3
+    busy = [span for cell in ("serial", "threads") for span in record_of(records, cell)[1]["turns"]["spans"]]
+    for together in zip(*turns["spans_by_copy"], strict=True):
+        starts = [start for start, _ in together]
+        ends = [start + seconds for start, seconds in together]
+        assert max(starts) < min(ends)
+        busy.append([min(starts), max(ends) - min(starts)])
+    for (start, seconds), (next_start, _) in pairwise(sorted(busy)):
+        assert start + seconds <= next_start + 1e-4
+
+
+def spans(*seconds):
+    return [[100 * index, length] for index, length in enumerate(seconds)]
+
+
+def test_the_gain_compares_the_same_whole_turns_and_the_slowest_copy_sets_each_turns_pace():
+    # The start-up, the copies' short last turn and the serial run's later turns must not count.
+    serial = {"turns": {"count": 4, "spans": spans(9, 2, 4, 9, 9, 9)}}
+    copies = {"turns": {"count": 3, "spans_by_copy": [spans(7, 2, 6, 1, 7), spans(7, 4, 2, 1, 7)]}}
+    assert QUANTITIES["copies_gain"](copies, serial) == pytest.approx(6 / 8 + 6 / 6)
+    assert QUANTITIES["slowest_copy_gain"](copies, serial) == pytest.approx(2 * 6 / (4 + 6))
+
+
+def test_the_report_gives_the_gain_and_does_not_rank_the_copies_as_a_mode(records, tmp_path, monkeypatch):
+    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+    gain = QUANTITIES["copies_gain"](record_of(records, "copies")[1], record_of(records, "serial")[1])
+    printed = " ".join(write_report(records, tmp_path).split())
+    assert f"{gain:.2f}" in printed.partition("independent")[2].partition(",")[0]
+    (table,) = (tmp_path / "tables").rglob("*stopwatch_runs.csv")
+    assert "copies" not in table.read_text()
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "named"),
+    [
+        ("copies = 3", "copies = 0", "copies"),
+        ("copies = 3", 'copies = "{workers}"', "name"),
+        ("stop-after = 7", 'collect = "threads"', "collect"),
+        ("turn_rounds = 2", "", "turn_rounds"),
+        ("serial = {}", "", "serial"),
+    ],
+)
+def test_copies_that_cannot_be_compared_with_one_serial_run_are_refused(tmp_path, old, new, named):
+    with pytest.raises(ValueError, match=named):
+        load_study(tmp_path / "mine.toml", outside=True, source=STUDY.replace(old, new))

@@ -1,0 +1,115 @@
+"""The page of the study `algorithms`, from the stored runs of the stopwatch with scripted times."""
+
+import copy
+from dataclasses import replace
+from pathlib import Path
+
+import numpy as np
+import pytest
+import synthetic
+from matplotlib.figure import Figure as Drawing
+from program import ROOT
+
+from experiments.machine.build import Build
+from experiments.planning.study import study_named
+from plots.pages.study import build_page
+from plots.render.blocks import Caveat, Figure, Table
+from plots.studies.algorithms.figures import spread_places
+from plots.verdicts.material import gather
+
+STUDY = study_named("algorithms")
+SECONDS = {"serial": 20, "threads-2": 16, "processes-2": 25, "mpi-2": 12.5, "auto": 10, "gpu-2": 40}
+
+
+@pytest.fixture(scope="module")
+def stored():
+    return gather(ROOT / "results/reference/stopwatch/records")
+
+
+@pytest.fixture
+def page(stored, monkeypatch):
+    """TRPO gets PPO's stored runs. Each takes SECONDS, of which it collects for 60 % and evaluates for 10 %."""
+    monkeypatch.setattr(Drawing, "savefig", lambda *_, **__: None)
+
+    def built(change=lambda mode, record: None, gpus=()):
+        build = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE | {"usable_cores": 2}, (), gpus=gpus)
+        cells = {cell.name: cell.as_dict() | {"study": STUDY.name} for cell in STUDY.cells_on(build)}
+        runs = dict(stored.records.runs)
+        for mode, seconds in SECONDS.items():
+            if f"algorithms.trpo-{mode}" not in cells:
+                continue
+            record = copy.deepcopy(runs[f"stopwatch.cheetah-{mode.replace('gpu', 'threads')}"][1])
+            record["configuration"] |= {"algorithm": "trpo", "device": "cuda" if "gpu" in mode else "cpu"}
+            record["turns"]["spans"] = [[0, 1], [1000, seconds - 1]]
+            record["seconds"] |= {"collect": 0.6 * seconds, "learn": 0.25 * seconds, "evaluate": 0.1 * seconds}
+            record["steps_per_second"] = record["counts"]["environment_steps"] / seconds
+            record["seconds"]["workers"] = []
+            change(mode, record)
+            runs[f"algorithms.trpo-{mode}"] = {1: record}
+        runs["algorithms.all_reduce-trpo-2"] = runs["stopwatch.cheetah-processes-2"]
+        plan = stored.records.plan | {"cells": stored.records.plan["cells"] | cells}
+        material = replace(stored, records=replace(stored.records, plan=plan, runs=runs), studies=(STUDY,), only=())
+        return build_page(material, {}, STUDY).shown
+
+    return built
+
+
+def row_of(blocks, table, algorithm):
+    (found,) = (block for block in blocks if isinstance(block, Table) and block.id == f"algorithms.{table}")
+    (row,) = (row for row in found.rows if row.cells[0] == algorithm)
+    return dict(zip(found.columns, row.cells, strict=True))
+
+
+def caveats(blocks):
+    return " ".join(block.text for block in blocks if isinstance(block, Caveat))
+
+
+def test_each_mode_has_its_own_speedup_and_a_machine_without_a_gpu_has_no_column_for_it(page):
+    row = row_of(page(), "speedup", "TRPO")
+    assert [float(row[mode]) for mode in ("threads", "processes", "MPI", "auto")] == [1.25, 0.8, 1.6, 2]
+    assert row["collecting"] == "70 %" and "GPU" not in row
+
+
+def test_a_gpu_gets_a_column_and_its_other_weights_do_not_count_against_the_cpus(page):
+    def round_otherwise(mode, record):
+        if "gpu" in mode:
+            record["parameters_digest"] = "other"
+
+    blocks = page(round_otherwise, gpus=("a GPU",))
+    assert float(row_of(blocks, "speedup", "TRPO")["GPU"]) == 0.5
+    assert row_of(blocks, "convergence", "TRPO")["digest"] == row_of(blocks, "convergence", "PPO")["digest"]
+
+
+def test_both_figures_are_open_and_algorithms_without_runs_are_named(page):
+    blocks = page()
+    assert sum(isinstance(block, Figure) for block in blocks) == 2
+    assert "SARSA" in caveats(blocks) and "SAC" not in caveats(blocks) and "TRPO" not in caveats(blocks)
+
+
+def test_the_communication_is_that_of_the_rows_own_records(page, stored):
+    row = row_of(page(), "communication", "TRPO")
+    for way, mode in (("rollouts", "mpi-2"), ("all-reduce", "processes-2")):
+        record = stored.records.runs[f"stopwatch.cheetah-{mode}"][1]
+        sent = sum(counts["bytes"] for counts in record["communication"].values())
+        expected = sent / record["counts"]["environment_steps"]
+        assert float(row[f"{way}: bytes per step"]) == pytest.approx(expected, rel=0.005)
+
+
+def test_other_weights_and_a_missed_target_show_in_the_table_of_convergence(page):
+    def spoil(mode, record):
+        for point in record["curve"]:
+            point["evaluation_return"] = point.get("evaluation_return") and 0
+        if mode == "mpi-2":
+            record["parameters_digest"] = "other"
+
+    blocks = page(spoil)
+    row = row_of(blocks, "convergence", "TRPO")
+    assert row["steps"] == "missed" and "TRPO" in caveats(blocks)
+    assert row["digest"] not in ("other", row_of(blocks, "convergence", "PPO")["digest"])
+
+
+def test_the_names_in_the_picture_keep_their_order_and_their_distance():
+    generator = np.random.default_rng(1)
+    for _ in range(50):
+        spread = spread_places(sorted(generator.beta(0.3, 0.3, 11)), 0.05)
+        assert spread[0] >= 0 and spread[-1] <= 1 and np.diff(spread).min() > 0.05 - 1e-9
