@@ -15,6 +15,7 @@
 #include "parallel/transport/worker_died.hpp"
 #include "runner/cli/actor_command.hpp"
 #include "runner/cli/auto_workers.hpp"
+#include "runner/cli/blocking_interpreters.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/episode_phase_watch.hpp"
 #include "runner/cli/lag_report.hpp"
@@ -133,7 +134,7 @@ void announce(const TrainOptions& options, const RunConfiguration& c, const Netw
 int run_train(const TrainOptions& options, const std::vector<std::string>& arguments) {
   const double begin = monotonic_seconds();
   end_with_giver_of_turns();
-  RunConfiguration configuration = going_on(configure(options));
+  RunConfiguration configuration = configure_with_timed_steps(options);
   if (configuration.spawn.actors && configuration.spawn.place.empty()) {
     configuration.spawn.command = actor_command(options.parsed_words.empty() ? arguments : options.parsed_words);
   }

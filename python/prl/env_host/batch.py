@@ -119,6 +119,11 @@ class Batch:
         self._chosen = shared.actions.reshape(-1).data
         return shared
 
+    def stop_watching(self) -> None:
+        """Ends the checks that make the first steps after a seeded reset slower than the later ones."""
+        self._seeded = list(self._environments)
+        self._late_use.next_look = self._generators.next_look = self._variables.next_look = -1
+
     def use_native_steps(self, step_all: StepAll) -> None:
         self._native_step_all = step_all
 
