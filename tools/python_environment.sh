@@ -6,7 +6,7 @@
 # pip's own settings (index, find-links, proxy, certificates: PIP_* and pip.conf) decide where packages come from.
 # A package whose line ends in "# optional" may be missing, as where it has no wheel for this Python.
 # With "# optional, or build PACKAGE with TOOL...", PACKAGE is then built from source in its place.
-# Exit status 1 and one line where it failed; run again, it goes on where it stopped.
+# Exit status 1, the log's end and one line where it failed; run again, it goes on where it stopped.
 set -euo pipefail
 # shellcheck source=tools/versions.sh
 source "${BASH_SOURCE[0]%/*}/versions.sh"
@@ -19,6 +19,7 @@ description=${4:?what is installed, in words}
 fail() { # MESSAGE
   local reason
   reason=$(tail -c "+$((log_start_bytes + 1))" "$log" | grep -E '^ *(ERROR|Error): ' | tail -n 1 | sed -E 's/^ *[A-Za-z]+: //' || true)
+  tail -c "+$((log_start_bytes + 1))" "$log" | tail -n 20 >&2
   echo "setup: $1: ${reason:-no reason given}; the whole output is in $log" >&2
   exit 1
 }

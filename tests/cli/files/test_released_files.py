@@ -100,11 +100,16 @@ def test_a_run_with_images_goes_on_as_it_did_but_for_rounding(tmp_path, stem, op
 def test_a_python_environment_goes_on_and_is_evaluated_as_it_was(tmp_path, stem, options):
     words = options.split()
     new = record_of(tmp_path, "train", *words, "--resume", stem.with_suffix(".checkpoint"))
-    assert new["parameters_digest"] == read_json(stem.with_suffix(".json"))["parameters_digest"]
+    old = read_json(stem.with_suffix(".json"))
+    # The files are from x86. Pendulum's sines come from NumPy and the C library, which may round differently on Arm.
+    is_exact = "gym:Pendulum-v1" not in words or new["provenance"]["instruction_set"].startswith("AVX")
+    assert new["counts"]["environment_steps"] == old["counts"]["environment_steps"]
+    assert new["parameters_digest"] == old["parameters_digest"] or not is_exact
     new = record_of(
         tmp_path, "evaluate", stem.with_suffix(".policy"), *words[words.index("--env") :][:2], "--episodes", 4
     )
-    assert new["returns"] == read_json(stem.with_suffix(".evaluation.json"))["returns"]
+    returns = read_json(stem.with_suffix(".evaluation.json"))["returns"]
+    assert new["returns"] == (returns if is_exact else pytest.approx(returns, rel=0.01))
     assert prl.load_policy(stem.with_suffix(".policy")).tensors
 
 
