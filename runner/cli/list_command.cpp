@@ -225,6 +225,8 @@ void print_presets() {
       print_exceptions(rule, preset.name);
     }
   }
+  fmt::print("\nPresets of {}\n", fmt::join(tabular_rule_names(), " and "));
+  for (const TablePreset& preset : kTablePresets) fmt::print("  {:<14} {}\n", preset.name, preset.description);
 }
 
 // A row of the matrix: for each algorithm, the initials of the collection modes that it has.

@@ -92,6 +92,7 @@ def make_batch(
     from prl.env_host.atari import AtariBatch
     from prl.env_host.batch import Batch
     from prl.env_host.constructor_seeds import ConstructorSeeds
+    from prl.env_host.instance_check import instance_warnings
     from prl.env_host.loading import Factory, is_vector, keywords_of
     from prl.env_host.unseeded_generators import start_noting, start_noting_spaces, watch_global_seeds
     from prl.env_host.vector_batch import VectorBatch
@@ -125,7 +126,9 @@ def make_batch(
         closing.callback(ending.close, made)
     if setting.autoreset != "auto":
         raise ContractError("--autoreset is for a vector environment, and prl resets this one itself: omit it")
-    return Batch(environments, setting)
+    batch = Batch(environments, setting)
+    batch.warnings = instance_warnings(environments[0], factory, seeding, setting, lambda: answer("P"))
+    return batch
 
 
 def _load_module(alone: bool) -> dict[bytes, Callable[[], Any]]:

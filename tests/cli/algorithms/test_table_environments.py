@@ -16,6 +16,21 @@ WORLDS = f"--env py:{tutorial_worlds.__file__}"
 Q = f"--algorithm q-learning --steps 2k --final-episodes 4 {WORLDS}"
 
 
+@pytest.mark.parametrize(
+    ("world", "differ"),
+    [
+        ("random_lake", True),
+        ("random_lake --env-arg map_seed=1", False),
+        ("Lottery", True),
+        ("Lottery --env-arg kind=shown", False),
+        ("Lottery --env-arg kind=redrawn", False),
+    ],
+)
+def test_instances_that_are_different_tasks_get_a_warning(tmp_path, world, differ):
+    warnings = learn(tmp_path, f"{Q}:{world}")["warnings"]
+    assert any("fixed seed" in warning for warning in warnings) == differ
+
+
 @pytest.mark.parametrize(("length", "reported"), [(1500, 1500), (0, 1000)])
 def test_an_evaluation_is_cut_only_if_its_episodes_never_end(tmp_path, length, reported):
     record = learn(tmp_path, f"{Q}:Shift --env-arg length={length}")
