@@ -75,3 +75,12 @@ def test_a_large_network_on_the_gpu_stands_beside_the_serial_run_and_auto(measur
     serial, auto, gpu = (row.cells for row in table.rows)
     assert (serial[1], auto[1][:4], gpu[1][:3]) == ("serial", "auto", "GPU")
     assert [float(cell) for cell in (*auto[3:], *gpu[3:])] == [2.5, 3, 5, 9]
+
+
+@pytest.mark.parametrize(("gpu_seconds", "is_explained"), [(6, True), (1, False)])
+def test_a_small_gain_on_the_headline_is_set_beside_that_on_a_large_network(measured, gpu_seconds, is_explained):
+    seconds = {"stopwatch.cheetah-threads-2": 3, "stopwatch.cheetah-gpu-2": gpu_seconds}
+    seconds |= {"workers.large_sac-serial": 9, "workers.large_sac-gpu-2": 1}
+    (group,) = stopwatch.timed_trainings(scripted(measured, seconds))
+    (sentence,) = whole_runs.gpu_sentences(group)
+    assert ("launches" in sentence) == ("9.00" in sentence) == is_explained

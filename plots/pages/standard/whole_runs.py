@@ -11,6 +11,7 @@ from experiments.criteria.quantities import QUANTITIES
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
 from plots.pages.standard import copies
+from plots.pages.standard.gpu_context import small_network_sentences
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.notes import listed
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
@@ -226,10 +227,11 @@ def gpu_sentences(group: Group) -> Iterator[str]:
             continue
         gain = Estimates(group.records).of(f"{group.study}.gpu_learning", cell.name)
         if gain and not gain.faults:
-            yield (
+            measured = (
                 f"The GPU learned {hundredths_with_interval(gain)} times as fast as the CPU in the threads' row, which "
                 f"collects alike. It ended at a return of {whole(QUANTITIES['last_return'](cell.record))}."
             )
+            yield " ".join([measured, *small_network_sentences(group, gain.value)])
 
 
 def sentence(group: Group) -> str:
