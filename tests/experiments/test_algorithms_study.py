@@ -19,6 +19,7 @@ from experiments.planning.profile import load_profile
 from experiments.planning.study import study_named
 from experiments.running import expected_digests
 from plots.records import load_records
+from prl.modes import TABULAR
 
 STUDY = study_named("algorithms")
 TRAININGS = STUDY.experiment("algorithms.trainings").parameters["trainings"]
@@ -41,7 +42,7 @@ def seeds():
 
 def test_every_algorithm_of_the_program_has_one_training():
     trained = [SERIAL[entry["group"]].option("algorithm", "ppo") for entry in TRAININGS]
-    assert sorted(trained) == sorted({cell["algorithm"] for cell in describe_build(PRL).cells})
+    assert sorted(trained) == sorted({cell["algorithm"] for cell in describe_build(PRL).cells} | set(TABULAR))
 
 
 def test_naming_the_study_also_runs_the_stopwatchs_trainings_that_it_shows(tmp_path):
