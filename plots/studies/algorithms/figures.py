@@ -10,6 +10,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from functools import partial
+from typing import Any
 
 import numpy as np
 from matplotlib.axes import Axes
@@ -21,7 +22,7 @@ from plots.figures.drawing import BLACK, GREY, MODE_COLOURS
 from plots.render.blocks import Figure
 from plots.studies.algorithms.trainings import Training
 
-_MODE_LOOKS = {
+_MODE_LOOKS: dict[str, dict[str, Any]] = {
     "threads": {"marker": "o", "label": "threads, which divide the collecting"},
     "auto": {"marker": "D", "label": "auto, which also divides the learning"},
 }

@@ -60,7 +60,7 @@ def _mode_of(cell: Cell) -> str:
 
 def trainings_of(study: Study, records: RecordSet) -> tuple[list[Training], list[str]]:
     """The trainings that have a serial run, and the algorithms of the others."""
-    groups = {}
+    groups: dict[str, Group] = {}
     for name in {study.name, *(used.partition(".")[0] for used in study.uses)}:
         groups |= {f"{name}.{group.name}": group for group in groups_of(records, name)}
     trainings = []
