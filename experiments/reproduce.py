@@ -341,6 +341,8 @@ def dry_run(task: Task) -> None:
         for run in stage.runs:
             if run.record in due:
                 where = f", on {len(run.hosts)} hosts" if run.hosts else ""
+                if copies := getattr(run.cell, "copies", 0):
+                    where = f", {copies} at once"
                 print(f"  {run.title}{where}: {with_usual_spelling(run.shown(task.build.program, sys.executable))}")
 
 

@@ -9,13 +9,22 @@ from typing import Any
 
 from experiments.command.cell import PROGRAM, command_options
 from experiments.costs.calibration import StepCosts
-from experiments.planning.configuration import ALL_HOSTS, PLACEHOLDER, REPEATED_OPTIONS, SHOWN, STOPWATCH, Configuration
+from experiments.planning.configuration import (
+    ALL_HOSTS,
+    PLACEHOLDER,
+    REPEATED_OPTIONS,
+    SHOWN,
+    STOPWATCH,
+    Configuration,
+    whole_number,
+)
 from experiments.planning.study_file import Table, check_names, listed, option_text, split_cell
 from experiments.planning.worker_counts import sweep_sizes
 from prl.modes import TABULAR
 from prl.records import COMMAND
 
 REPLICATES = 6
+_MOST_COPIES = 256
 _TAKEN_AS_GIVEN = (
     *("unavailable", "near_cores", "kind", "when_oversubscribed", "needs_cores", "first_seed", "shared_launch"),
     *("headline_replicates", "warm", "control", "scaling", "target_return", "tuning_seeds", "only_with_gpu"),
@@ -90,6 +99,10 @@ def _check_copies(name: str, keys: Table, options: Table) -> None:
     common = _training_options("", keys.get("options", {}))
     if own := sorted(key for key in options if options[key] != common.get(key) and key != "stop-after"):
         raise ValueError(f"copies repeat the group's serial run, and may only add stop-after: omit '{own[0]}'")
+    if keys["copies"] != "{workers}" and keys["copies"] > _MOST_COPIES:
+        raise ValueError(f"each of the copies needs a core: give at most {_MOST_COPIES}")
+    if (rounds := whole_number(options.get("stop-after", ""))) is not None and rounds <= keys["turn_rounds"]:
+        raise ValueError("the copies' last turn is not compared: give a stop-after above turn_rounds")
 
 
 def _configuration(prefix: str, name: str, group: str, content: Table) -> Configuration:

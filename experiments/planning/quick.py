@@ -21,6 +21,8 @@ SEEDS_STUDY = "ppo_seeds"
 # The study and the group of the headline, which is one whole training in every exact mode.
 STOPWATCH_STUDY = "stopwatch"
 HEADLINE_GROUP = "cheetah"
+# The study that does the same for every algorithm.
+ALGORITHMS_STUDY = "algorithms"
 # No run continues after this many seconds. The plan is sized to end sooner on two slow cores.
 MEASURING_SECONDS = 380.0
 _CURVE_SECONDS = 240.0  # the extra time on a machine that has enough cores for the scaling curve

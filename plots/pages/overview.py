@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from experiments.planning.quick import GRID_STUDY, STOPWATCH_STUDY
+from experiments.planning.quick import ALGORITHMS_STUDY, GRID_STUDY, STOPWATCH_STUDY
 from experiments.planning.study import Study, built_in_studies
 from plots.pages import stopwatch
 from plots.pages.answers import amended_link, failed_check_warnings, opening, stated_claims, tally_table, tally_text
@@ -123,6 +123,8 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     links = [Link(FINDINGS_TITLE, "findings")]
     if grid:
         links.insert(0, Link(GRID_TITLE, "grid"))
+    if any(records.study_of(cell) == ALGORITHMS_STUDY for cell in records.runs):
+        links.insert(0, Link("Every algorithm on a real task, in every exact mode", f"studies/{ALGORITHMS_STUDY}"))
     if headline:
         links.insert(0, Link("The method, and the table of each training", f"studies/{STOPWATCH_STUDY}"))
     return [

@@ -10,6 +10,7 @@ from program import PRL
 from experiments import reproduce
 from experiments.criteria.quantities import QUANTITIES
 from experiments.planning.study import load_study
+from plots.records import RecordSet
 from plots.report import write_report
 
 STUDY = """
@@ -76,11 +77,14 @@ def test_the_gain_compares_the_same_whole_turns_and_the_slowest_copy_sets_each_t
     assert QUANTITIES["slowest_copy_gain"](copies, serial) == pytest.approx(2 * 6 / (4 + 6))
 
 
-def test_the_report_gives_the_gain_and_does_not_rank_the_copies_as_a_mode(records, tmp_path, monkeypatch):
+@pytest.mark.parametrize("cores", [2, 3])
+def test_the_report_gives_the_gain_of_copies_with_cores_and_does_not_rank_them(records, tmp_path, monkeypatch, cores):
     monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+    monkeypatch.setattr(RecordSet, "usable_cores", cores)
     gain = QUANTITIES["copies_gain"](record_of(records, "copies")[1], record_of(records, "serial")[1])
     printed = " ".join(write_report(records, tmp_path).split())
-    assert f"{gain:.2f}" in printed.partition("independent")[2].partition(",")[0]
+    assert "independent" in printed
+    assert (f"{gain:.2f}" in printed.partition("independent")[2].partition(",")[0]) == (cores == 3)
     (table,) = (tmp_path / "tables").rglob("*stopwatch_runs.csv")
     assert "copies" not in table.read_text()
 
@@ -91,6 +95,8 @@ def test_the_report_gives_the_gain_and_does_not_rank_the_copies_as_a_mode(record
         ("copies = 3", "copies = 0", "copies"),
         ("copies = 3", 'copies = "{workers}"', "name"),
         ("stop-after = 7", 'collect = "threads"', "collect"),
+        ("stop-after = 7", "stop-after = 2", "stop-after"),
+        ("copies = 3", "copies = 100000", "at most"),
         ("turn_rounds = 2", "", "turn_rounds"),
         ("serial = {}", "", "serial"),
     ],

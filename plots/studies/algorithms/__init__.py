@@ -23,7 +23,7 @@ def _range_sentence(subject: str, trainings: Sequence[Training], modes: Sequence
     for training in trainings:
         where = f"{training.algorithm}, which collects for {percent(training.collecting_share)} of its time"
         ends += [(speedup, where) for mode in modes if (speedup := training.speedup(mode))]
-    if ends:
+    if len(ends) > 1:
         least, most = (f"{speedup:.2f} ({where})" for speedup, where in (min(ends), max(ends)))
         yield f"{subject} from {least} to {most}."
 
@@ -61,15 +61,14 @@ def blocks(study: Study, documents: Documents, records: RecordSet, stated: State
     if not any(training.group.study == study.name for training in trainings):
         return []
     counts = {cell.workers for training in trainings for mode, cell in training.rows.items() if mode in ROLLOUT_MODES}
-    workers = max(counts, default=1)
-    workers_text = f"up to {workers} workers" if len(counts) > 1 else f"{workers} workers"
+    workers = " or ".join(map(str, sorted(counts))) or "no"
     gains = [gain.value for training in trainings if (gain := copies.gain(training.group))]
     made: list[Block] = [
         Answer(tuple(_sentences(trainings))),
         *map(Caveat, _caveats(trainings, absent, records)),
-        figures.speedup_figure(trainings, workers, gains[0] if gains else None),
-        tables.speedup_table(trainings, f"{workers_text} on {records.usable_cores} cores"),
-        tables.convergence_table(trainings),
+        figures.speedup_figure(trainings, sorted(counts), gains[0] if gains else None),
+        tables.speedup_table(trainings, f"{workers} workers on {records.usable_cores} cores"),
+        tables.convergence_table(trainings, records),
         figures.curves_figure(trainings),
         tables.communication_table(trainings, records),
     ]

@@ -51,7 +51,7 @@ def _draw_names(axes: Axes, trainings: Sequence[Training]) -> None:
         axes.text(place, 1.04, training.algorithm, transform=above, rotation=90, ha="center", va="bottom")
 
 
-def _draw_speedups(trainings: Sequence[Training], workers: int, copies_gain: float | None, wide: bool) -> Figure:
+def _draw_speedups(trainings: Sequence[Training], workers: list[int], copies_gain: float | None, wide: bool) -> Figure:
     with open_canvas("algorithms-amdahl", (9.0 if wide else PHONE_INCHES, 5.8)) as canvas:
         (axes,) = canvas.panels
         _draw_names(axes, trainings)
@@ -61,8 +61,10 @@ def _draw_speedups(trainings: Sequence[Training], workers: int, copies_gain: flo
             speedups = [training.speedup(mode) or math.nan for training in timed]
             axes.plot(shares, speedups, linestyle="", markersize=7, color=MODE_COLOURS[mode], zorder=3, **look)
         curve = np.linspace(0, 1, 101)
-        limit = f"limit of {workers} rollout workers (Amdahl's law)"
-        axes.plot(curve, 1 / (1 - curve + curve / workers), color=BLACK, linewidth=1.4, label=limit)
+        for count, dashes in zip(workers, ("-", "-.", ":"), strict=False):
+            limit = f"limit of {count} rollout workers (Amdahl's law)"
+            axes.plot(curve, 1 / (1 - curve + curve / count), dashes, color=BLACK, linewidth=1.4, label=limit)
+        axes.axhline(1, color=GREY, linewidth=1)
         if copies_gain:
             axes.axhline(copies_gain, color=GREY, linestyle="--", linewidth=1.4, label="independent runs of PPO")
         axes.set(xlim=(-0.02, 1.02), ylabel="measured speedup over the serial run")
@@ -74,7 +76,7 @@ def _draw_speedups(trainings: Sequence[Training], workers: int, copies_gain: flo
         return canvas.figure(caption, "Each algorithm's speedup over its share of collecting, with Amdahl's curve")
 
 
-def speedup_figure(trainings: Sequence[Training], workers: int, copies_gain: float | None) -> Figure:
+def speedup_figure(trainings: Sequence[Training], workers: list[int], copies_gain: float | None) -> Figure:
     return for_both_widths(partial(_draw_speedups, trainings, workers, copies_gain))
 
 

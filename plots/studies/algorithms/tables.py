@@ -26,37 +26,41 @@ def speedup_table(trainings: Sequence[Training], workers: str) -> Table:
         seconds = tenths(training.serial.estimates["run_seconds"].value)
         cells = [training.algorithm, literal(training.task), seconds, percent(training.collecting_share)]
         rows.append(Row((*cells, *(_speedup_cell(training, mode) for mode in modes))))
-    columns = ("algorithm", "task", "serial seconds", "collecting", *(MODE_HEADINGS[mode] for mode in modes))
+    headings = [MODE_HEADINGS[mode] for mode in modes]
+    columns = ("algorithm", "task", "serial seconds", "time spent collecting", *headings)
     title = f"Speedup of a whole training over the serial run, with {workers}"
     return figures_table("algorithms.speedup", title, columns, rows, texts=2)
 
 
-def convergence_table(trainings: Sequence[Training]) -> Table:
+def convergence_table(trainings: Sequence[Training], records: RecordSet) -> Table:
     rows = []
     for training in trainings:
         estimates = training.serial.estimates
         steps = estimates["run_steps"].value
+        to_target = Estimates(records).of(f"{training.group.study}.serial_steps", training.serial.name)
         cells = (
             training.algorithm,
             training.target_source,
             min(training.digests) if len(training.digests) == 1 else "not the same",
             number(training.serial.target or 0, 2),
-            whole(steps) if training.holds_target else "missed",
+            whole(to_target.value) if to_target and training.holds_target else "missed",
+            whole(steps),
             whole(steps / estimates["run_seconds"].value),
             percent(estimates["evaluating_share"].value),
         )
         rows.append(Row(cells))
-    columns = ("algorithm", "source of the target", "digest", "target", "steps", "serial steps/s", "evaluating")
-    title = "Convergence: environment steps until the target is held, which are the same in every CPU mode"
+    figures = ("target", "steps to the target", "steps trained", "serial steps/s", "time spent evaluating")
+    columns = ("algorithm", "target from", "digest of the weights", *figures)
+    title = "Convergence of the timed seed, in environment steps"
     return figures_table("algorithms.convergence", title, columns, rows, texts=3)
 
 
 def _communication_cells(records: RecordSet, cell: str) -> list[str]:
     if not cell:
-        return [NOTHING] * len(_COMMUNICATION)
+        return [NOTHING] * (1 + len(_COMMUNICATION))
     study = cell.partition(".")[0]
     step_bytes, *shares = (Estimates(records).of(f"{study}.{name}", cell) for name in _COMMUNICATION)
-    cells = [number(step_bytes.value) if step_bytes else NOTHING]
+    cells = [str(records.plan["cells"][cell]["workers"]), number(step_bytes.value) if step_bytes else NOTHING]
     return cells + [percent(share.value) if share else NOTHING for share in shares]
 
 
@@ -73,7 +77,7 @@ def communication_table(trainings: Sequence[Training], records: RecordSet) -> Ta
         of_rollouts = _communication_cells(records, training.rows["mpi"].name if "mpi" in training.rows else "")
         of_all_reduce = _communication_cells(records, _all_reduce_cell(records, training))
         rows.append(Row((training.algorithm, *of_rollouts, *of_all_reduce)))
-    figures = ("bytes per step", "transfer", "waiting")
+    figures = ("ranks", "bytes per step", "time in transfer", "time waiting")
     columns = ("algorithm", *(f"{way}: {figure}" for way in ("rollouts", "all-reduce") for figure in figures))
     title = "Communication with MPI: the first rank's bytes for each environment step, and shares of its training time"
     return figures_table("algorithms.communication", title, columns, rows)

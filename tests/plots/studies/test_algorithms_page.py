@@ -10,6 +10,7 @@ import synthetic
 from matplotlib.figure import Figure as Drawing
 from program import ROOT
 
+from experiments.criteria.quantities import evaluation_steps
 from experiments.machine.build import Build
 from experiments.planning.study import study_named
 from plots.pages.study import build_page
@@ -60,6 +61,10 @@ def row_of(blocks, table, algorithm):
     return dict(zip(found.columns, row.cells, strict=True))
 
 
+def digest_of(blocks, algorithm):
+    return row_of(blocks, "convergence", algorithm)["digest of the weights"]
+
+
 def caveats(blocks):
     return " ".join(block.text for block in blocks if isinstance(block, Caveat))
 
@@ -67,7 +72,7 @@ def caveats(blocks):
 def test_each_mode_has_its_own_speedup_and_a_machine_without_a_gpu_has_no_column_for_it(page):
     row = row_of(page(), "speedup", "TRPO")
     assert [float(row[mode]) for mode in ("threads", "processes", "MPI", "auto")] == [1.25, 0.8, 1.6, 2]
-    assert row["collecting"] == "70 %" and "GPU" not in row
+    assert row["time spent collecting"] == "70 %" and "GPU" not in row
 
 
 def test_a_gpu_gets_a_column_and_its_other_weights_do_not_count_against_the_cpus(page):
@@ -77,7 +82,7 @@ def test_a_gpu_gets_a_column_and_its_other_weights_do_not_count_against_the_cpus
 
     blocks = page(round_otherwise, gpus=("a GPU",))
     assert float(row_of(blocks, "speedup", "TRPO")["GPU"]) == 0.5
-    assert row_of(blocks, "convergence", "TRPO")["digest"] == row_of(blocks, "convergence", "PPO")["digest"]
+    assert digest_of(blocks, "TRPO") == digest_of(blocks, "PPO")
 
 
 def test_both_figures_are_open_and_algorithms_without_runs_are_named(page):
@@ -95,6 +100,12 @@ def test_the_communication_is_that_of_the_rows_own_records(page, stored):
         assert float(row[f"{way}: bytes per step"]) == pytest.approx(expected, rel=0.005)
 
 
+def test_the_steps_to_the_target_count_to_the_first_of_the_five_evaluations(page, stored):
+    row = row_of(page(), "convergence", "PPO")
+    steps = evaluation_steps(stored.records.runs["stopwatch.cheetah-serial"][1])
+    assert (row["steps to the target"], row["steps trained"]) == (f"{steps[-5]:,}", f"{steps[-1]:,}")
+
+
 def test_other_weights_and_a_missed_target_show_in_the_table_of_convergence(page):
     def spoil(mode, record):
         for point in record["curve"]:
@@ -104,8 +115,8 @@ def test_other_weights_and_a_missed_target_show_in_the_table_of_convergence(page
 
     blocks = page(spoil)
     row = row_of(blocks, "convergence", "TRPO")
-    assert row["steps"] == "missed" and "TRPO" in caveats(blocks)
-    assert row["digest"] not in ("other", row_of(blocks, "convergence", "PPO")["digest"])
+    assert row["steps to the target"] == "missed" and "TRPO" in caveats(blocks)
+    assert digest_of(blocks, "TRPO") not in ("other", digest_of(blocks, "PPO"))
 
 
 def test_the_names_in_the_picture_keep_their_order_and_their_distance():
