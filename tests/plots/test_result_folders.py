@@ -214,7 +214,8 @@ def test_no_table_or_link_is_missing(redrawn):
 def test_a_stored_report_links_to_the_studies_that_are_stored_beside_it(reference, tmp_path):
     _, links = stored_study_blocks(reference, REFERENCE / "report.md")
     pages = [REFERENCE / f"{link.page}.md" for link in links.items]
-    assert {page.parent.name for page in pages if page.is_file()} == {"zoo", "stale_data", "ppo_seeds"}
+    linked = {page.parent.name for page in pages if page.is_file()}
+    assert linked == {"zoo", "stale_data", "ppo_seeds", "algorithm_seeds"}
     assert stored_study_blocks(reference, tmp_path / "reference/machine/report.md") == []
 
 
