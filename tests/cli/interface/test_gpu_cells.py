@@ -19,6 +19,8 @@ CELLS = [
     if not cell.option("network")
 ]
 SIZES = {"--envs": "16", "--steps-per-round": "64", "--rounds": "1", "--final-episodes": "0"}
+# The algorithms without minibatches.
+BATCH_OPTIONS = {"sac": "--batch", "dqn": "--batch", "a2c": "", "vtrace": "", "reinforce": ""}
 
 
 @pytest.fixture(scope="module", params=["make build", "make prl"])
@@ -38,7 +40,10 @@ def test_it_trains_with_the_learner_that_it_names_or_is_left_out(tmp_path, build
     options.pop("--steps", None)
     options.pop("--stop-after", None)
     options |= SIZES | {"--record": "run.json"}
-    options["--batch" if cell.option("algorithm") == "sac" else "--minibatch"] = "64"
+    if batch_option := BATCH_OPTIONS.get(cell.option("algorithm"), "--minibatch"):
+        options[batch_option] = "64"
+    if cell.option("algorithm") == "reinforce":
+        del options["--envs"], options["--steps-per-round"]
     outcome = run(["train", *(word for pair in options.items() for word in pair)], tmp_path, program=build.program)
     planned = {name.removeprefix("--"): value for name, value in options.items()}
     if reason := gpu.why_not(build, planned):
