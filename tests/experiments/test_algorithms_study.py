@@ -48,6 +48,7 @@ def test_every_algorithm_of_the_program_has_one_training():
 def test_naming_the_study_also_runs_the_stopwatchs_trainings_that_it_shows(tmp_path):
     task = reproduce.load_task(reproduce.parse_arguments(["--only=algorithms", f"--prl={PRL}", f"--output={tmp_path}"]))
     stages = [stage for stage in task.stages(reproduce.Costs()) if task.chosen(stage) and not stage.control]
+    assert all(run.turn_rounds for stage in stages for run in stage.runs if run.cell.times_whole_runs)
     groups = {f"{stage.study}.{stage.group}" for stage in stages}
     assert groups == {"algorithms.all_reduce", *(entry["group"] for entry in TRAININGS)}
 
@@ -82,7 +83,9 @@ def test_eight_seeds_hold_the_target_and_every_mode_must_repeat_the_median_one(s
 def test_the_seeds_have_the_settings_of_the_timed_training(serial):
     name = f"algorithm_seeds.serial-{serial.option('algorithm')}"
     (of_seeds,) = (cell for cell in study_named("algorithm_seeds").cells if cell.name == name)
-    assert dict(of_seeds.options) | {"seed": serial.option("seed")} == dict(serial.options)
+    # A Python environment's table always learns from rollouts, but the plan gives it turns only if that is said.
+    timed = {name: value for name, value in serial.options if (name, value) != ("experience", "rollouts")}
+    assert dict(of_seeds.options) | {"seed": serial.option("seed")} == timed
 
 
 def test_a_target_from_gymnasium_is_its_threshold():

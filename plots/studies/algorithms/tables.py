@@ -42,7 +42,7 @@ def convergence_table(trainings: Sequence[Training], records: RecordSet) -> Tabl
             training.algorithm,
             training.target_source,
             min(training.digests) if len(training.digests) == 1 else "not the same",
-            number(training.serial.target or 0, 2),
+            f"{training.serial.target:,g}",
             whole(to_target.value) if to_target and training.holds_target else "missed",
             whole(steps),
             whole(steps / estimates["run_seconds"].value),
