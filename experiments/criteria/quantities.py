@@ -334,7 +334,7 @@ def _copies_gain(copies: Record, baseline: Record) -> float:
 
 
 def _slowest_copy_gain(copies: Record, baseline: Record) -> float:
-    """Their gain if each turn lasted until its slowest copy had finished, as a synchronous round does."""
+    """The copies' gain if each turn lasted until its slowest copy had finished, as a synchronous round does."""
     serial_seconds, by_copy = _common_turns(copies, baseline)
     return len(by_copy) * serial_seconds / sum(map(max, zip(*by_copy, strict=True)))
 
