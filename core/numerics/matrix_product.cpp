@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cstring>
 #include <type_traits>
 
 #include "core/numerics/epilogue.hpp"
@@ -24,6 +25,9 @@ constexpr int registers_for(int rows) {
   if (kLaneCount == 8 && rows == 4) return 3;
   return std::min(kRegisterCount / 2, static_cast<int>(std::bit_floor(static_cast<unsigned>(kMostSums / rows))));
 }
+
+// The paths that ask for this were measured only there.
+constexpr bool kHasAvx512 = kLaneCount == 16;
 
 constexpr int kPanel = registers_for(kTileRows) * kLaneCount;
 // A packed panel takes half of a first-level cache, which has 48 KiB where there is AVX-512 and 32 KiB elsewhere.
@@ -62,8 +66,9 @@ class IndirectRows {
 
 // A tile of Rows by Registers * kLaneCount elements of C, starting at (row, column). `tail` counts the used lanes of
 // the last register; kLaneCount means all of them. Sums start from C itself where it holds those of earlier terms.
-template <int Rows, int Registers, bool Partial, typename Product>
-inline void multiply_tile(const Product& p, bool continued, int row, int column, int tail) {
+// A tile that packs also stores the values of B in `panel`.
+template <int Rows, int Registers, bool Partial, bool Packs = false, typename Product>
+inline void multiply_tile(const Product& p, bool continued, int row, int column, int tail, float* panel = nullptr) {
   constexpr int kLast = Registers - 1;
   constexpr bool kOperandsFit = Rows * Registers + Registers < kRegisterCount;
   const auto load = [tail](const float* from, int j) {
@@ -84,6 +89,8 @@ inline void multiply_tile(const Product& p, bool continued, int row, int column,
   }
   std::conditional_t<std::is_same_v<Product, IndirectProduct>, IndirectRows<Rows>, StridedRows> a(p, row);
   const float* b = p.b + column;
+  // The rows of a wide B lie too far apart for the hardware to prefetch the next panel.
+  const bool prefetches = Packs && p.b_stride > 4 * kPanel;
 #pragma GCC unroll 2
   for (int k = 0; k < p.depth; ++k) {
     // One operand's values are held in registers while the other's pass: those of B if they fit, else those of A.
@@ -93,6 +100,10 @@ inline void multiply_tile(const Product& p, bool continued, int row, int column,
       for (int j = 0; j < Registers; ++j) {
         factor[j] = load(b, j);
         keep_in_register(factor[j]);
+        if constexpr (Packs) {
+          factor[j].store(panel + k * kPanel + j * kLaneCount);
+          if (prefetches) __builtin_prefetch(b + kPanel + j * kLaneCount, 0, 2);
+        }
       }
 #pragma GCC unroll 16
       for (int r = 0; r < Rows; ++r) {
@@ -149,16 +160,22 @@ void multiply_rows(const Product& p, bool continued, int row, int column = 0) {
   }
 }
 
-// Tiles of kTileRows rows, and one of those that are left.
+// Tiles of kTileRows rows from `row` on, and one of those that are left.
 template <typename Product>
-void multiply_all_rows(const Product& p, bool continued) {
+void multiply_all_rows(const Product& p, bool continued, int row = 0) {
   using Rows = void (*)(const Product&, bool, int, int);
   constexpr std::array<Rows, 6> kRemaining{nullptr,          multiply_rows<1>, multiply_rows<2>,
                                            multiply_rows<3>, multiply_rows<4>, multiply_rows<5>};
   // With AVX2, a tile of 3 rows by 4 registers takes one load less than 6 by 2. It reads B twice as often, though.
   const bool wide_tiles = kLaneCount == 8 && p.rows >= kTileRows && p.columns % (4 * kLaneCount) == 0 &&
                           p.depth * p.b_stride <= kNearFloats;
-  int row = 0;
+  if constexpr (kHasAvx512 && std::is_same_v<Product, MatrixProduct>) {
+    // Two registers of columns leave room for twice the rows, which share each load of B.
+    constexpr int kTall = 2 * kTileRows;
+    for (; p.columns == 2 * kLaneCount && row + kTall <= p.rows; row += kTall) {
+      multiply_tile<kTall, 2, false>(p, continued, row, 0, kLaneCount);
+    }
+  }
   for (; wide_tiles && row + 3 <= p.rows; row += 3) multiply_rows<3>(p, continued, row);
   for (; row + kTileRows <= p.rows; row += kTileRows) multiply_rows<kTileRows>(p, continued, row);
   if (row < p.rows) kRemaining[static_cast<std::size_t>(p.rows - row)](p, continued, row, 0);
@@ -176,6 +193,25 @@ void copy_panel(const float* from, std::ptrdiff_t stride, int width, int depth, 
   }
 }
 
+// The first tile of a full panel. Inlined into a caller's large frame, g++ would spill the tile's operands.
+template <bool Packs>
+[[gnu::noinline]] void multiply_first_tile(const MatrixProduct& p, bool continued, float* panel) {
+  multiply_tile<kTileRows, kPanel / kLaneCount, false, Packs>(p, continued, 0, 0, kLaneCount, panel);
+}
+
+// Copies B to the panel and points `p` there. Returns how many rows were multiplied on the way, which hides the copy.
+int pack_panel(MatrixProduct& p, bool continued, float* panel) {
+  const bool multiplies = kHasAvx512 && p.columns == kPanel && p.rows >= kTileRows;
+  if (multiplies) {
+    multiply_first_tile<true>(p, continued, panel);
+  } else {
+    copy_panel(p.b, p.b_stride, p.columns, p.depth, panel);
+  }
+  p.b = panel;
+  p.b_stride = kPanel;
+  return multiplies ? kTileRows : 0;
+}
+
 // Panels of columns, each copied to where its rows lie together: rows that are a power of two apart share so few places
 // in a first-level cache that a panel would be read from the next one again for every tile.
 // A is taken in blocks that stay in the second-level cache while the panels pass.
@@ -191,18 +227,77 @@ void multiply_packed(const MatrixProduct& p) {
       part.depth = std::min(kPanelDepth, p.depth - k);
       part.a = p.a + row * p.a_row_stride + k * p.a_depth_stride;
       part.epilogue = k + part.depth == p.depth ? p.epilogue : Epilogue::kNone;
-      part.b = panel.data();
-      part.b_stride = kPanel;
       for (int column = 0; column < p.columns; column += kPanel) {
         part.columns = std::min(kPanel, p.columns - column);
         part.bias = p.bias != nullptr ? p.bias + column : nullptr;
         part.c = p.c + row * p.c_stride + column;
         part.activations = p.activations != nullptr ? p.activations + row * p.c_stride + column : nullptr;
-        copy_panel(p.b + k * p.b_stride + column, p.b_stride, part.columns, part.depth, panel.data());
-        multiply_all_rows(part, k > 0 || p.adds);
+        part.b = p.b + k * p.b_stride + column;
+        part.b_stride = p.b_stride;
+        const int finished_rows = pack_panel(part, k > 0 || p.adds, panel.data());
+        multiply_all_rows(part, k > 0 || p.adds, finished_rows);
       }
     }
   }
+}
+
+// Copies some rows of a transposed A, so that each tile's values lie together in the order in which it reads them.
+void pack_tiles(const float* from, std::ptrdiff_t depth_stride, int rows, int depth, int tile_floats, float* to) {
+  constexpr int kAhead = 4;
+  for (int k = 0; k < depth; ++k) {
+    const float* const values = from + k * depth_stride;
+    for (int row = 0; row < rows && k + kAhead < depth; row += kLaneCount) {
+      __builtin_prefetch(values + kAhead * depth_stride + row);
+    }
+    for (int tile = 0; tile < rows / kTileRows; ++tile) {
+      std::memcpy(to + tile * tile_floats + k * kTileRows, values + tile * kTileRows, kTileRows * sizeof(float));
+    }
+  }
+}
+
+// The weight gradient of a large layer, whose rows and columns are whole tiles and panels. Its A is transposed, so a
+// tile would read each term from another page. Its C outgrows the caches, so a tile takes as much of the depth as it can.
+void multiply_transposed(const MatrixProduct& p) {
+  constexpr int kDepth = 256;
+  constexpr int kBlockTiles = 40;
+  // The padding keeps the tiles from sharing their places in the cache.
+  constexpr int kTileFloats = kTileRows * kDepth + kLaneCount;
+  alignas(64) std::array<float, static_cast<std::size_t>(kPanel) * kDepth> panel;
+  alignas(64) std::array<float, static_cast<std::size_t>(kBlockTiles) * kTileFloats> block;
+  MatrixProduct tile = p;
+  tile.rows = kTileRows;
+  tile.columns = kPanel;
+  tile.a_depth_stride = kTileRows;
+  for (int row = 0; row < p.rows; row += kBlockTiles * kTileRows) {
+    const int rows = std::min(kBlockTiles * kTileRows, p.rows - row);
+    for (int k = 0; k < p.depth; k += kDepth) {
+      tile.depth = std::min(kDepth, p.depth - k);
+      pack_tiles(p.a + row + k * p.a_depth_stride, p.a_depth_stride, rows, tile.depth, kTileFloats, block.data());
+      for (int column = 0; column < p.columns; column += kPanel) {
+        tile.b = p.b + k * p.b_stride + column;
+        tile.b_stride = p.b_stride;
+        for (int index = 0; index < rows / kTileRows; ++index) {
+          tile.a = block.data() + index * kTileFloats;
+          tile.c = p.c + (row + index * kTileRows) * p.c_stride + column;
+          for (int r = 0; r < kTileRows; ++r) {
+            for (int j = 0; j < kPanel; j += kLaneCount) __builtin_prefetch(tile.c + r * p.c_stride + j, 1, 2);
+          }
+          if (index == 0) {
+            pack_panel(tile, k > 0 || p.adds, panel.data());
+          } else {
+            multiply_first_tile<false>(tile, k > 0 || p.adds, nullptr);
+          }
+        }
+      }
+    }
+  }
+}
+
+bool is_large_weight_gradient(const MatrixProduct& p) {
+  constexpr std::ptrdiff_t kLargeFloats = 1 << 19;
+  const bool is_plain = p.bias == nullptr && p.epilogue == Epilogue::kNone;
+  return kHasAvx512 && is_plain && p.a_row_stride == 1 && p.depth > kPanelDepth && p.columns % kPanel == 0 &&
+         std::ptrdiff_t{p.rows} * p.columns > kLargeFloats;
 }
 
 // B is taken so many rows at a time, so it is read from memory once and in the order in which it lies there.
@@ -283,6 +378,14 @@ void multiply(const MatrixProduct& product) {
     // The gradient of a narrow layer: a part of B stays in the first-level cache without being copied.
     const int parts = (product.depth - 1) / kNarrow + 1;
     multiply_streamed(product, (product.depth - 1) / parts + 1);
+  } else if (kHasAvx512 && product.b_stride == kPanel / 2 && product.depth * product.b_stride <= 2 * kNearFloats) {
+    // Each half of so narrow a B stays in the first-level cache without being copied.
+    multiply_streamed(product, (product.depth + 1) / 2);
+  } else if (is_large_weight_gradient(product)) {
+    MatrixProduct tiles = product;
+    tiles.rows -= product.rows % kTileRows;
+    multiply_transposed(tiles);
+    multiply_all_rows(product, product.adds, tiles.rows);
   } else {
     multiply_packed(product);
   }

@@ -95,6 +95,15 @@ TEST_CASE("Many rows take copies of B's panels, and more terms than a panel has 
   }
 }
 
+TEST_CASE("A large weight gradient, a packed panel and a narrow layer have the same chains") {
+  check_product({1031, 512, 300}, true, false, 1);
+  for (const bool transposed : {false, true}) {
+    check_product({41, 200, 130}, transposed, true, 1);
+    check_product({100, 32, 96}, transposed, true, 1);
+    check_product({100, 29, 255}, transposed, true, 1);
+  }
+}
+
 TEST_CASE("Leaving out the zeros behind a ReLU changes no element, also of a product in parts") {
   const bool transposed = GENERATE(false, true);
   const int length = GENERATE(1, 33, 64, 150);
