@@ -70,7 +70,7 @@ _TRAINING = _fields(
     configuration=_CONFIGURATION,
     counts=_fields("*"),
     seconds=_fields(f"{_PHASES} look start_up evaluate", rounds=[_fields(_PHASES)], workers=[_fields("collect")]),
-    communication={"*": _fields("bytes messages transfer_seconds waiting_seconds")},
+    communication={"*": _fields("bytes messages transfer_seconds waiting_seconds mean_delivery_seconds")},
     accounting=_ACCOUNTING,
     turns=_fields("count rows_alive", flags="started_alone"),
     curve=[_CURVE_POINT],

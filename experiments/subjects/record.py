@@ -59,6 +59,12 @@ class Rounds:
         for purpose, seconds in transfers.items():
             self.communication.setdefault(purpose, {"transfer_seconds": 0.0})["transfer_seconds"] += seconds
 
+    def add_deliveries(self, deliveries: dict[str, float]) -> None:
+        """Takes the deliveries of the round that was added last into their means."""
+        for purpose, seconds in deliveries.items():
+            mean = self.communication[purpose].get("mean_delivery_seconds", 0.0)
+            self.communication[purpose]["mean_delivery_seconds"] = mean + (seconds - mean) / len(self.seconds)
+
     def document(self) -> Document:
         phases = {phase: sum(one[phase] for one in self.seconds) for phase in ("total", "collect", "learn")}
         return {

@@ -57,6 +57,9 @@ Json communication_json(const CommunicationLedger& ledger) {
                                            {"messages", count.messages},
                                            {"transfer_seconds", count.transfer_seconds},
                                            {"waiting_seconds", count.waiting_seconds}};
+    if (count.deliveries == 0) continue;
+    json[std::string(name_of(purpose))]["mean_delivery_seconds"] =
+        count.delivery_seconds / static_cast<double>(count.deliveries);
   }
   return json;
 }

@@ -150,6 +150,7 @@ def test_without_a_namespace_of_its_own_ray_still_connects_only_to_loopback(tmp_
     assert serial["seconds"]["collect"] > 800 * 100e-6
     transfers = [ray["communication"][purpose]["transfer_seconds"] for purpose in ("weights", "trajectories")]
     assert min(transfers) > 0 and sum(transfers) < ray["seconds"]["collect"]
+    assert 0 < 2 * ray["communication"]["weights"]["mean_delivery_seconds"] < transfers[0]
 
 
 def test_an_output_that_is_a_link_is_written_through(tmp_path):

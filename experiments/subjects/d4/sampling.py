@@ -83,8 +83,10 @@ class RolloutActor:
     def call_environment(self, method: str, *arguments: Any, **keywords: Any) -> Any:
         return getattr(self._environment, method)(*arguments, **keywords)
 
-    def set_weights(self, weights: dict[str, torch.Tensor]) -> None:
+    def set_weights(self, weights: dict[str, torch.Tensor]) -> float:
+        """Loads the weights, and returns the time at which it had them."""
         self._model.load_state_dict(weights)
+        return time.monotonic()
 
     def sample(self, steps: int, step_seconds: float) -> tuple[Rollout, float]:
         """Samples a rollout, and returns it with its finishing time on a clock that all processes share."""
@@ -144,15 +146,17 @@ class RaySampler:
         import ray
 
         self._sends_lists = lists
+        # The last rollout's seconds between the events that parallel/transport/communication.hpp names.
+        self.deliveries: Transfers = {}
         self._get, self._actors = ray.get, _only(workers)
         self._share: Any = ray.put if put else lambda weights: weights
         begun = [actor.begin.remote(settings, seed + index) for index, actor in enumerate(self._actors)]
         _PROCESSES.update(enumerate(ray.get(begun)))
 
     def sample(self, model: ActorCritic, steps: int, step_seconds: float) -> tuple[Rollout, Transfers]:
-        """Samples a rollout. Weights are timed until all actors have them, trajectories from when the last is done."""
+        """Samples a rollout. Weights are timed until all actors answer, and trajectories from when the last is done."""
         begin, weights = time.monotonic(), self._share(model.state_dict())
-        self._get([actor.set_weights.remote(weights) for actor in self._actors])
+        loaded = self._get([actor.set_weights.remote(weights) for actor in self._actors])
         synchronised = time.monotonic()
         methods = [actor.sample_lists if self._sends_lists else actor.sample for actor in self._actors]
         parts = self._get([method.remote(steps // len(self._actors), step_seconds) for method in methods])
@@ -160,4 +164,6 @@ class RaySampler:
             parts = [(_stacked(part), at) for part, at in parts]
         rollout = {name: np.concatenate([part[name] for part, _ in parts], axis=1) for name in _FIELDS}
         complete = max(at for _, at in parts)
-        return rollout, {"weights": synchronised - begin, "trajectories": time.monotonic() - complete}
+        trajectories = time.monotonic() - complete
+        self.deliveries = {"weights": max(loaded) - begin, "trajectories": trajectories}
+        return rollout, {"weights": synchronised - begin, "trajectories": trajectories}

@@ -64,6 +64,8 @@ def _rounds(options: argparse.Namespace, learner: Learner, sampler: RaySampler |
         collected = time.monotonic()
         learner.update(rollout)
         rounds.add(rollout["rewards"].size, collected - begin, time.monotonic() - collected, transfers)
+        if isinstance(sampler, RaySampler):
+            rounds.add_deliveries(sampler.deliveries)
         if options.evaluate_every and len(rounds.curve) % options.evaluate_every == 0:
             rounds.curve[-1]["evaluation_return"] = evaluate(options.evaluation_episodes, stream=1)
     document = rounds.document()

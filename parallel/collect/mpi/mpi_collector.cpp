@@ -43,6 +43,12 @@ std::span<const T> one(const T& value) {
   return {&value, 1};
 }
 
+void raise_to(std::atomic<double>& latest, double seconds) {
+  double known = latest.load();
+  while (known < seconds && !latest.compare_exchange_weak(known, seconds)) {
+  }
+}
+
 }  // namespace
 
 MpiCollector::MpiCollector(const CollectionPlan& plan, const ActorFactory& make_actor, MpiSession& session)
@@ -87,6 +93,7 @@ void MpiCollector::await_start() { call_roll(session_, plan_.workers); }
 
 bool MpiCollector::collect(const std::atomic<bool>& stop) {
   session_.keep_to_own_cores();
+  const double sent_seconds = monotonic_seconds();
   if (plan_.workers > 1) {
     for (int rank = 1; rank < plan_.workers; ++rank) {
       if (division_.changed(rank)) pack_change(rank);
@@ -100,7 +107,11 @@ bool MpiCollector::collect(const std::atomic<bool>& stop) {
   const double start_seconds = monotonic_seconds();
   answers_[0].flag = rounds_.collect(parameters().data(), part_of(0), stop) ? 1 : 0;
   answers_[0].collecting_seconds = monotonic_seconds() - start_seconds;
-  if (plan_.workers > 1) receive_trajectories(stop);
+  if (plan_.workers > 1) {
+    raise_to(session_.latest_rollout(), start_seconds + answers_[0].collecting_seconds);
+    receive_trajectories(stop);
+    count_deliveries(sent_seconds);
+  }
   if (stop.load()) session_.stop().store(false);
   const bool complete =
       std::all_of(answers_.begin(), answers_.end(), [](const RoundHeader& answer) { return answer.flag != 0; });
@@ -204,6 +215,13 @@ void MpiCollector::receive_trajectories(const std::atomic<bool>& stop) {
   }
 }
 
+// Each rank has stored its two moments before it answered.
+void MpiCollector::count_deliveries(double sent_seconds) {
+  if (session_.ranks_on_host() < session_.size()) return;
+  ledger_.add_delivery(Purpose::kWeights, session_.latest_weights().load() - sent_seconds);
+  ledger_.add_delivery(Purpose::kTrajectories, monotonic_seconds() - session_.latest_rollout().load());
+}
+
 double MpiCollector::slowest_receipt_seconds() const {
   float slowest = 0.0F;
   for (int rank = 1; rank < plan_.workers; ++rank) {
@@ -248,11 +266,13 @@ void serve_mpi_collector(const CollectionPlan& plan, const ActorFactory& make_ac
       actor->take_over(part);
     }
     weights.pick_up();
+    raise_to(session.latest_weights(), monotonic_seconds());
     actor->charge_step_cost(command.flag != 0);
     const double start_seconds = monotonic_seconds();
     const bool complete = rounds.collect(weights.values().data(), part, session.stop());
     const RoundHeader answer{RoundCommand::kCollect, static_cast<std::uint16_t>(complete ? 1 : 0),
                              static_cast<float>(start_seconds - arrival_seconds), monotonic_seconds() - start_seconds};
+    raise_to(session.latest_rollout(), start_seconds + answer.collecting_seconds);
     const std::span<const std::byte> trajectories =
         plan.layout.whole_episodes ? std::span<const std::byte>(message.data(), pack_taken_steps(part, message.span()))
                                    : std::span<const std::byte>(blocks.data(), part.size_bytes());

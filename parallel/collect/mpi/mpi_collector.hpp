@@ -13,6 +13,7 @@
 // long after, and the longest time between a rank's command and its weights. Waking the ranks is transfer of control.
 // A rank's trajectories follow its answer: the time in which no rank has answered that has not been served is
 // `waiting_seconds` of control, and the rest of the time until all is there is transfer of trajectories.
+// Deliveries (communication.hpp) are timed only if all ranks are on one host, since they need one clock.
 #pragma once
 
 #include <memory>
@@ -53,6 +54,7 @@ class MpiCollector final : public Collector {
   void post_receives();
   void send_weights();
   void receive_trajectories(const std::atomic<bool>& stop);
+  void count_deliveries(double sent_seconds);
   double slowest_receipt_seconds() const;
   // Whether a rank's answer is there and its trajectories are not.
   bool transfer_under_way() const;

@@ -76,6 +76,9 @@ class MpiSession {
   std::atomic<bool>& stop() { return words_->stop; }
   // How often ranks of this host have left a round that may be cut early (core/rollouts/early_cut.hpp), all together.
   std::atomic<std::uint64_t>& left_rounds() { return words_->left_rounds; }
+  // The latest moments on this host's monotonic clock at which a rank had its weights, and at which one ended a rollout.
+  std::atomic<double>& latest_weights() { return words_->latest_weights; }
+  std::atomic<double>& latest_rollout() { return words_->latest_rollout; }
 
   // Keeps what messages that will never end were given, until MPI is finalised.
   void keep(std::shared_ptr<void> buffers) { kept_.push_back(std::move(buffers)); }
@@ -86,6 +89,8 @@ class MpiSession {
     std::atomic<bool> stop{false};
     std::atomic<bool> delivered{false};
     std::atomic<std::uint64_t> left_rounds{0};
+    std::atomic<double> latest_weights{0.0};
+    std::atomic<double> latest_rollout{0.0};
   };
 
   void look_at_host();

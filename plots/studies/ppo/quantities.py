@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 
 from experiments.criteria.kinds import RETURN, SECONDS, TIME_RATIO, TIME_SHARE, measures
@@ -29,6 +30,17 @@ def transfer_seconds(record: Record, purposes: Sequence[str] = POLICY_PURPOSES) 
 @measures(TIME_SHARE)
 def transfer_share(record: Record, purposes: Sequence[str] = POLICY_PURPOSES) -> float:
     return transfer_seconds(record, purposes) / round_seconds(record)
+
+
+@measures(SECONDS)
+def delivery_seconds(record: Record, purposes: Sequence[str]) -> float:
+    """The seconds of a round's deliveries, which prl and Ray time between the same events, or NaN if it has none."""
+    return float(sum(record["communication"][purpose].get("mean_delivery_seconds", math.nan) for purpose in purposes))
+
+
+@measures(TIME_SHARE)
+def delivery_share(record: Record, purposes: Sequence[str]) -> float:
+    return delivery_seconds(record, purposes) / round_seconds(record)
 
 
 @measures(SECONDS)

@@ -14,6 +14,7 @@ from plots.studies.ppo import amdahl, sentences
 from plots.studies.ppo.audit import fitted_share
 from plots.studies.ppo.communication_tables import transfer, transports_table
 from plots.studies.ppo.convergence_tables import judge_row, measured_rows
+from plots.studies.ppo.deliveries import as_deliveries, clock_sentence, has_deliveries
 from plots.studies.ppo.learning import HELD, Learning
 from plots.studies.ppo.side_by_side import Comparison, has_design, speedups, transfers
 from plots.studies.ppo.timing import Timing, shown_regime
@@ -171,6 +172,11 @@ def _row_with_lists(stacked: Cells, time: Estimate, share: Estimate | None) -> C
 
 def communication(experiments: Experiments, documents: Documents, records: RecordSet) -> Answered:
     times, shares = (transfers(experiments["D4.programs"], documents, records, as_share) for as_share in (False, True))
+    timing = Timing(records, times[0].regime)
+    one_clock = has_deliveries(timing, times[0].workers)
+    if one_clock:
+        times = as_deliveries(times, timing, as_share=False)
+        shares = as_deliveries(shares, timing, as_share=True)
     rows = []
     for time, share in zip(times, shares, strict=True):
         cells: Cells = {
@@ -186,7 +192,6 @@ def communication(experiments: Experiments, documents: Documents, records: Recor
         rows.append(cells | verdict_cells(share.verdict, _SHARES.get(share.verdict.kind, "")))
     *parts, total = shares
     title = f"Communication in a round of distributed PPO, with {total.workers} workers and {_STEPS[total.regime]}"
-    timing = Timing(records, total.regime)
     lists = f"torch-ray-lists-{total.workers}"
     if as_lists := transfer(timing, lists, ("trajectories",), as_share=False):
         rows.append(_row_with_lists(rows[1], as_lists, transfer(timing, lists, ("trajectories",), as_share=True)))
@@ -196,7 +201,7 @@ def communication(experiments: Experiments, documents: Documents, records: Recor
     figures = {(quantity, part.label): part.verdict for part in parts}
     answer = communication_answer(records, times[-1], total)
     finding = sentences.communication_finding(times, as_lists)
-    limit = sentences.communication_limit(documents, total.workers)
+    limit = f"{clock_sentence(one_clock)} {sentences.communication_limit(documents, total.workers)}"
     return Answered("Communication", answer, table, figures, finding=finding, limit=limit, regime=total.regime)
 
 

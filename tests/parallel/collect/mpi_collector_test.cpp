@@ -35,6 +35,48 @@ void carried_policy_equals_serial(MpiSession& session, MpiCheck& check, Broadcas
   check(collector.worker_seconds().size() == others + 1, "every worker's seconds are told");
 }
 
+// The last rank sleeps before it first looks for its weights, and every rank sleeps in its rollout.
+void deliveries_hold_a_late_receiver_but_no_rollout(MpiSession& session, MpiCheck& check) {
+  if (session.size() == 1) return;
+  constexpr double kDelaySeconds = 0.05;
+  constexpr int kBegunTag = 99;
+  const int last = session.size() - 1;
+  const auto sleep = [&] { std::this_thread::sleep_for(std::chrono::duration<double>(kDelaySeconds)); };
+  const CollectionPlan plan = fake_plan(session.size(), kEnvironments);
+  struct SleepingActor final : Actor {
+    std::function<void()> rollout;
+    bool collect(const float*, const SegmentView&, const std::atomic<bool>&) override {
+      rollout();
+      return true;
+    }
+    void charge_step_cost(bool) override {}
+    void start_anew(std::uint64_t) override {}
+  };
+  const ActorFactory actors = [&](int, int) {
+    // Rank 0 has sent the weights when its own rollout begins.
+    if (session.rank() == last) {
+      MPI_Recv(nullptr, 0, MPI_BYTE, 0, kBegunTag, session.communicator(), MPI_STATUS_IGNORE);
+      sleep();
+    }
+    auto actor = std::make_unique<SleepingActor>();
+    actor->rollout = [&] {
+      if (session.rank() == 0) MPI_Send(nullptr, 0, MPI_BYTE, last, kBegunTag, session.communicator());
+      sleep();
+    };
+    return actor;
+  };
+  if (session.rank() > 0) return serve_mpi_collector(plan, actors, session);
+  MpiCollector collector(plan, actors, session);
+  const double begin_seconds = monotonic_seconds();
+  collector.collect(std::atomic<bool>(false));
+  const double round_seconds = monotonic_seconds() - begin_seconds;
+  const double weights = collector.ledger().of(Purpose::kWeights).delivery_seconds;
+  const double trajectories = collector.ledger().of(Purpose::kTrajectories).delivery_seconds;
+  check(weights >= kDelaySeconds, "the delivery of the weights holds the receiver's delay");
+  check(trajectories > 0.0, "the delivery of the trajectories is timed");
+  check(weights + trajectories <= round_seconds - kDelaySeconds, "neither delivery holds the rollout");
+}
+
 // Large enough for a rendezvous of each weight and trajectory message.
 void large_messages_equal_serial(MpiSession& session, MpiCheck& check) {
   CollectionPlan plan = fake_plan(session.size(), kEnvironments);
@@ -171,6 +213,7 @@ int main() {
     carried_policy_equals_serial(session, check, broadcast);
     moving_environments_equal_serial(session, check, broadcast);
   }
+  deliveries_hold_a_late_receiver_but_no_rollout(session, check);
   large_messages_equal_serial(session, check);
   real_environments_equal_serial(session, check);
   stop_reaches_all_ranks(session, check);

@@ -1,5 +1,6 @@
 """The documents' tables have one network, and each of their figures has one verdict on every page."""
 
+from copy import deepcopy
 from dataclasses import replace
 
 import pytest
@@ -15,6 +16,7 @@ from plots.pages.headline import answered_tables, document_blocks
 from plots.studies.ppo import learning_figures, timing_figures
 from plots.studies.ppo.convergence_tables import convergence_tables
 from plots.studies.ppo.programs import programs_table
+from plots.studies.ppo.report_tables import communication as communication_table
 from plots.studies.ppo.side_by_side import bounds_table
 from plots.studies.reinforce.tables import reinforce_tables
 from plots.tables.document_table import verdict_cells
@@ -79,6 +81,24 @@ def test_titles_name_each_programs_step_cost_and_the_workers_that_communicate(ma
         assert cost in speed.table.title and cost in scaling.table.title
     assert "8 workers and emulated" in communication.table.title
     assert communication.table.rows[2].cells[-3].figure in communication.answer
+
+
+@pytest.mark.parametrize(("timed", "has_one_clock"), [(("mpi-8", "torch-ray-8"), True), (("mpi-8",), False)])
+def test_the_communication_table_takes_the_deliveries_only_if_both_programs_have_them(material, timed, has_one_clock):
+    runs = dict(material.records.runs)
+    for cell in ("wait.mpi-8", "wait.torch-ray-8"):
+        runs[cell] = deepcopy(runs[cell])
+        for record in runs[cell].values():
+            for purpose, seconds in (("weights", 0.071), ("trajectories", 0.013)):
+                record["communication"][purpose].pop("mean_delivery_seconds", None)
+                if cell.removeprefix("wait.") in timed:
+                    record["communication"][purpose]["mean_delivery_seconds"] = seconds
+    answered = communication_table(EXPERIMENTS, DOCUMENTS, replace(material.records, runs=runs))
+    for program in ("prl", "Ray"):
+        column = answered.table.columns.index(f"ms, {program}")
+        figures = [row.cells[column].split()[0] for row in answered.table.rows[:3]]
+        assert (figures == ["71", "13", "84"]) == has_one_clock
+    assert ("omits" in answered.limit) != has_one_clock
 
 
 def test_an_estimate_by_amdahls_law_is_not_called_a_bound(material):
