@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "algorithms/tabular/epsilon_schedule.hpp"
+#include "core/process/warning.hpp"
 #include "runner/io/checkpoint_file.hpp"
+#include "runner/process/mpi_job.hpp"
 
 namespace prl {
 
@@ -18,6 +21,23 @@ std::optional<float> stored_setting(const CheckpointSetting& checkpoint, const s
     if (stored.is_number()) value = stored.get<float>();
   });
   return value;
+}
+
+std::string resumed_schedule(const std::filesystem::path& resume, std::string_view written, std::string resolved) {
+  if (resume.empty() || !written.ends_with('%')) return resolved;
+  std::string stored;
+  CheckpointFile("--resume", resume).read_header([&](const Json& header) {
+    stored = header.at("settings").value("/hyperparameters/epsilon", "");
+  });
+  const std::size_t last_colon = resolved.rfind(':');
+  if (!stored.starts_with(resolved.substr(0, last_colon + 1)) || resolved.ends_with('%')) return resolved;
+  if (parse_epsilon(stored).steps != parse_epsilon(resolved).steps && launched_rank() == 0) {
+    print_warning(
+        fmt::format("the resumed run keeps its stored epsilon of {}, although a new run with these options "
+                    "would differ",
+                    stored));
+  }
+  return stored;
 }
 
 std::string kept_setting_warning(const std::string& name, float stored) {

@@ -7,6 +7,7 @@
 #include "algorithms/tabular/epsilon_schedule.hpp"
 #include "algorithms/tabular/step_size.hpp"
 #include "runner/cli/shared_options.hpp"
+#include "runner/cli/stored_settings.hpp"
 #include "runner/cli/table_advice.hpp"
 #include "runner/cli/tabular_options.hpp"
 #include "runner/config/validation_parts.hpp"
@@ -25,7 +26,10 @@ void apply_table_preset(TrainOptions& options) {
   if (steps < 1.0 || steps > 1e18) return;  // configure() refuses that length
 
   auto& epsilon = std::get<std::optional<std::string>>(options.settings.at("epsilon"));
-  epsilon = for_each_agent(epsilon.value_or(std::string(preset.epsilon)), steps, 1);
+  const std::string written = epsilon.value_or(std::string(preset.epsilon));
+  epsilon = for_each_agent(written, steps, 1);
+  const CheckpointSetting& checkpoint = options.base.checkpoint;
+  if (keeps_stored_settings(checkpoint)) epsilon = resumed_schedule(checkpoint.resume, written, *epsilon);
   const EpsilonSchedule schedule = parse_option("--epsilon", *epsilon, parse_epsilon);
   if (options.base.warmup_rounds > 0) return;  // a run that is only timed need not finish its schedule
   const bool on_policy = options.algorithm == "sarsa";

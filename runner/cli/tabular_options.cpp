@@ -9,6 +9,7 @@
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
 #include "runner/cli/shared_options.hpp"
+#include "runner/cli/stored_settings.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
 namespace prl {
@@ -167,8 +168,8 @@ TabularConfiguration configure(const TabularOptions& options) {
   const std::string step_size = options.step_size.value_or(std::string(preset.step_size));
   c.setting.step_size = parse_option("--step-size", step_size, parse_step_size);
   const std::string epsilon = options.epsilon.value_or(std::string(preset.epsilon));
-  c.setting.epsilon =
-      parse_option("--epsilon", for_each_agent(epsilon, static_cast<double>(steps), c.agents), parse_epsilon);
+  const std::string of_agent = for_each_agent(epsilon, static_cast<double>(steps), c.agents);
+  c.setting.epsilon = parse_option("--epsilon", resumed_schedule(c.checkpoint.resume, epsilon, of_agent), parse_epsilon);
   c.step_cost = parse_option("--step-cost", options.step_cost, parse_step_cost);
   validate(c);
   check_subsets(c);

@@ -37,13 +37,16 @@ class MemoryFile {
   int descriptor_;
 };
 
+// This is not 0, because a driver may end the process with that status before it has answered.
+constexpr int kAnswered = 77;
+
 [[noreturn]] void answer_and_exit(const std::function<std::string()>& question, const MemoryFile& answer,
                                   const MemoryFile& output) {
   // A child that hangs in the driver cannot be killed, and must not keep the pipes of the program's caller open.
   dup2(output.descriptor(), STDOUT_FILENO);
   dup2(output.descriptor(), STDERR_FILENO);
   try {
-    _exit(answer.append(question()) ? 0 : 1);
+    _exit(answer.append(question()) ? kAnswered : 1);
   } catch (const std::exception& error) {
     output.append(fmt::format("\n{}", error.what()));
     _exit(1);
@@ -84,7 +87,7 @@ std::string answer_of_child(std::string_view subject, std::chrono::milliseconds 
     throw DeviceError(fmt::format("{} gave no answer about the GPU within {:g} s: check nvidia-smi, and try again",
                                   subject, std::chrono::duration<double>(limit).count()));
   }
-  if (*status == 0) return answer.text();
+  if (WIFEXITED(*status) && WEXITSTATUS(*status) == kAnswered) return answer.text();
   std::string cause = WIFSIGNALED(*status) ? strsignal(WTERMSIG(*status)) : "an error";
   if (const std::string line = last_line_of(output.text()); !line.empty()) cause += ": " + line;
   throw DeviceError(fmt::format("{} failed while it looked for the GPU ({}): check nvidia-smi", subject, cause));

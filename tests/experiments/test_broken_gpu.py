@@ -21,7 +21,7 @@ def stand_in_driver(monkeypatch):
     monkeypatch.setenv("LD_LIBRARY_PATH", str(FOLDER / "driver"))
 
 
-@pytest.mark.parametrize(("fault", "cause"), [("803", "803"), ("-1", "Aborted")])
+@pytest.mark.parametrize(("fault", "cause"), [("803", "803"), ("-1", "Aborted"), ("-2", "failed")])
 def test_a_broken_driver_is_named_before_measuring_and_in_the_rows(monkeypatch, tmp_path, capsys, fault, cause):
     monkeypatch.setenv("PRL_STAND_IN_FAULT", fault)
     assert cause in missing_gpu(describe_build(PRL), {})

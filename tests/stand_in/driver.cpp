@@ -74,6 +74,7 @@ extern "C" {
 int cuInit(unsigned /*flags*/) {
   constexpr int kNoDevice = 100;
   const int fault = number_in("PRL_STAND_IN_FAULT", 0);
+  if (fault == -2) std::exit(0);
   if (fault < 0) std::abort();
   if (fault > 0) return fault;
   return visible_gpus() > 0 ? 0 : kNoDevice;

@@ -3,7 +3,7 @@
 // A test sets these variables. The product reads none of them.
 //   PRL_STAND_IN_GPUS     the number of GPUs in the machine [1]; CUDA_VISIBLE_DEVICES selects among them
 //   PRL_STAND_IN_DRIVER   the CUDA version that the driver supports [13000]
-//   PRL_STAND_IN_FAULT    the error that cuInit returns [0]; with -1 it aborts
+//   PRL_STAND_IN_FAULT    the error that cuInit returns [0]; with -1 it aborts, and with -2 it exits with 0
 //   PRL_STAND_IN_LOG      a file that gets a line for each of LibTorch's copies: process, GPU, direction and bytes
 //
 // An address on the device is the host's address with a bit set, so the host crashes if it reads through one.

@@ -31,6 +31,20 @@ class Lottery(gymnasium.Env):
         return 0, float(action == self.winner), True, False, {}
 
 
+class Island(Lottery):
+    """The constructor draws one of many states, which the instance never leaves."""
+
+    observation_space = spaces.Discrete(10_000)
+
+    def __init__(self):
+        super().__init__(kind="hidden")
+        self.place = np.random.randint(10_000)
+
+    def reset(self, *, seed=None, options=None):
+        super().reset(seed=seed)
+        return self.place, {}
+
+
 class Shift(gymnasium.Env):
     """Pays 1 in each step, and ends after `length` steps. It declares no time limit."""
 

@@ -31,6 +31,11 @@ from prl.env_host.world import World, scalar_reward
 LARGEST_SIZE, LARGEST_INT = inspection.LARGEST_SIZE, inspection.LARGEST_INT
 OLD_API = f"that is the old Gym API, which Shimmy's GymV21CompatibilityV0 wrapper converts; or {WRAP}"
 
+_TRUNCATED_OUTSIDE = (
+    "a truncated episode's last observation is learned from, so widen the space, or return terminated=True if the "
+    "task itself ends there"
+)
+
 
 def _step_error(result: Any) -> ContractError:
     wanted = "not the 5 values (observation, reward, terminated, truncated, info)"
@@ -189,7 +194,9 @@ class Batch:
                 except (TypeError, ValueError, NotImplementedError):
                     self._rows[i] = None
                     self._writers[i](observation)
-        except OutsideSpaceError:
+        except OutsideSpaceError as error:
+            if np.all(truncated) and not np.all(terminated):
+                raise OutsideSpaceError(f"{error}; {_TRUNCATED_OUTSIDE}") from None
             if not np.all(terminated):
                 raise
         try:

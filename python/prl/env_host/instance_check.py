@@ -69,6 +69,15 @@ def _disagree(first: list[_Episode], second: list[_Episode]) -> bool:
     return False
 
 
+def _states_of(episodes: list[_Episode]) -> set[int]:
+    """The states in which an action is chosen."""
+    states = set()
+    for first_state, *steps in episodes:
+        states.add(first_state)
+        states.update(state for state, _, terminated in steps if not terminated)
+    return states
+
+
 def instance_warnings(
     first: Any, factory: Factory, seeding: ConstructorSeeds, setting: Setting, tell_progress: Callable[[], None]
 ) -> tuple[str, ...]:
@@ -79,8 +88,10 @@ def instance_warnings(
     if not (setting.table and describes and seeding.constructor_drew) or factory.takes_index():
         return ()
     episodes = _episodes_of(first, setting)
-    if _disagree(episodes, _episodes_of(first, setting)):
+    again = _episodes_of(first, setting)
+    if _disagree(episodes, again):
         return ()  # it does not even repeat itself, of which other warnings tell
+    states = [_states_of(episodes)]
     for number in range(1, _OTHER_INSTANCES + 1):
         tell_progress()
         try:
@@ -89,8 +100,12 @@ def instance_warnings(
         except Exception:
             return ()  # its simulator may allow only one instance in a process
         try:
-            if _disagree(episodes, _episodes_of(other, setting)):
-                return (_DIFFERENT_INSTANCES,)
+            other_episodes = _episodes_of(other, setting)
         finally:
             ending.close(other)
-    return ()
+        if _disagree(episodes, other_episodes):
+            return (_DIFFERENT_INSTANCES,)
+        states.append(_states_of(other_episodes))
+    # If no two instances share a state, an evaluation's instances will meet states that the table has never seen.
+    share_no_state = all(states) and len(set().union(*states)) == sum(map(len, states))
+    return (_DIFFERENT_INSTANCES,) if share_no_state and states[0] == _states_of(again) else ()

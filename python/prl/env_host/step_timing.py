@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 # Steps block only if they do so in each of several windows, so one accident decides nothing.
 _WINDOWS = 3
 _MOST_WINDOWS = 8
-_LONG_SLEEP_SECONDS = 0.5  # a step that sleeps so long is no accident, and further ones would delay the training
+_LONG_SLEEP_SECONDS = 0.5  # two steps that sleep so long are no accident, and a third would delay the training
 _WINDOW_SECONDS = 0.01
 _MOST_READINGS = 5
 _MOST_STEPS_OF_WINDOW = 32
@@ -143,7 +143,8 @@ def time_steps(batch: Batch, shared: SharedBatch, time_limit: int, show_progress
         if sleeping and continued:
             continue
         windows.append((sleeping, running))
-        if not 0 < sleeping < _LONG_SLEEP_SECONDS or len(windows) == _WINDOWS:
+        needed = _WINDOWS if sleeping < _LONG_SLEEP_SECONDS else 2
+        if sleeping == 0 or len(windows) >= needed:
             break
     sleeping, running = min(windows, default=(0.0, 0.0))
     memory = sum(map(process_tree.proportional_bytes, [os.getpid(), *process_tree.descendants(os.getpid())]))

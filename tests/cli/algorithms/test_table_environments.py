@@ -22,6 +22,7 @@ Q = f"--algorithm q-learning --steps 2k --final-episodes 4 {WORLDS}"
         ("random_lake", True),
         ("random_lake --env-arg map_seed=1", False),
         ("Lottery", True),
+        ("Island", True),
         ("Lottery --env-arg kind=shown", False),
         ("Lottery --env-arg kind=redrawn", False),
     ],
@@ -75,6 +76,7 @@ def test_only_a_terminal_observation_may_lie_outside_its_space(tmp_path, world):
     outcome = run(f"train {Q}:{world} --env-arg end=truncated".split(), tmp_path)
     assert outcome.status == 1
     assert "Discrete(3" in outcome.errors
+    assert world != "Countdown" or "terminated=True" in outcome.errors
 
 
 def test_a_network_also_ignores_a_terminal_observation(tmp_path):

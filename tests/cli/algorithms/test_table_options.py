@@ -106,7 +106,7 @@ def test_a_longer_resumed_run_keeps_its_schedule(tmp_path, runner):
     base = f"{TAXI} {runner} --preset tuned --look-every 1024 --evaluation-episodes 2"
     whole = learn(tmp_path, base, "--steps 8192 --epsilon total:1:0.1:2048")
     learn(tmp_path, base, "--steps 4096 --checkpoint saved")
-    for again in ("", "--preset tuned"):
+    for again in ("", "--preset tuned", "--epsilon linear:1:0.1:50%"):
         resumed = learn(tmp_path, "--resume saved --steps 8192", again)
         assert digest(resumed) == digest(whole)
         assert resumed["curve"][-1]["evaluation_return"] == whole["curve"][-1]["evaluation_return"]
