@@ -23,10 +23,11 @@ from plots.render.blocks import Figure
 from plots.studies.algorithms.trainings import Training
 
 _MODE_LOOKS: dict[str, dict[str, Any]] = {
-    "threads": {"marker": "o", "label": "threads, which divide the collecting"},
-    "auto": {"marker": "D", "label": "auto, which also divides the learning"},
+    "threads": {"marker": "o", "label": "threads divide the collecting"},
+    "auto": {"marker": "D", "fillstyle": "none", "markeredgewidth": 1.8, "label": "auto also divides the learning"},
 }
-_NAME_GAP = 0.042  # the least distance between two names, as a share of the horizontal axis
+_NAME_GAP = 0.05  # the least distance between two names, as a share of the vertical axis
+_CROWD_GAP = 0.12  # algorithms whose shares of collecting are this close get one column of names
 
 
 def spread_places(places: Sequence[float], gap: float) -> list[float]:
@@ -41,20 +42,40 @@ def spread_places(places: Sequence[float], gap: float) -> list[float]:
     return spread
 
 
+def _crowds(trainings: Sequence[Training]) -> list[list[Training]]:
+    crowds: list[list[Training]] = []
+    for training in sorted(trainings, key=lambda training: training.collecting_share):
+        if not crowds or training.collecting_share - crowds[-1][-1].collecting_share > _CROWD_GAP:
+            crowds.append([])
+        crowds[-1].append(training)
+    return crowds
+
+
+def _named_speedup(training: Training) -> float:
+    return training.speedup("auto") or training.speedup("threads") or 1.0
+
+
 def _draw_names(axes: Axes, trainings: Sequence[Training]) -> None:
-    """Writes the names above the plot, each with a line down to its algorithm's points."""
-    ordered = sorted(trainings, key=lambda training: training.collecting_share)
-    shares = [training.collecting_share for training in ordered]
-    above = axes.get_xaxis_transform()
-    for training, share, place in zip(ordered, shares, spread_places(shares, _NAME_GAP), strict=True):
-        axes.plot([share, share, place], [0, 0.97, 1.03], color=GREY, linewidth=0.5, transform=above, clip_on=False)
-        axes.text(place, 1.04, training.algorithm, transform=above, rotation=90, ha="center", va="bottom")
+    """Writes the names to the right of their points, each with a line to its point of auto."""
+    bottom, top = axes.get_ylim()
+    line = {"arrowstyle": "-", "color": GREY, "linewidth": 0.6, "relpos": (0, 0.5), "shrinkB": 4}
+    for crowd in _crowds(trainings):
+        column = crowd[-1].collecting_share + 0.07
+        ordered = sorted(crowd, key=_named_speedup)
+        heights = [(_named_speedup(training) - bottom) / (top - bottom) for training in ordered]
+        for training, height in zip(ordered, spread_places(heights, _NAME_GAP), strict=True):
+            point = (training.collecting_share, _named_speedup(training))
+            place = (column, bottom + height * (top - bottom))
+            axes.annotate(training.algorithm, point, place, va="center", arrowprops=line, fontsize=9)
 
 
 def _draw_speedups(trainings: Sequence[Training], workers: list[int], copies_gain: float | None, wide: bool) -> Figure:
-    with open_canvas("algorithms-amdahl", (9.0 if wide else PHONE_INCHES, 5.8)) as canvas:
+    title = f"What {' or '.join(map(str, workers)) or 'no'} workers gain in a whole training"
+    with open_canvas("algorithms-amdahl", (8.0 if wide else PHONE_INCHES, 5.4), title) as canvas:
         (axes,) = canvas.panels
-        _draw_names(axes, trainings)
+        for training in trainings:
+            speedups = [training.speedup(mode) or math.nan for mode in _MODE_LOOKS]
+            axes.plot([training.collecting_share] * len(speedups), speedups, color=GREY, linewidth=0.6)
         for mode, look in _MODE_LOOKS.items():
             timed = [training for training in trainings if training.speedup(mode)]
             shares = [training.collecting_share for training in timed]
@@ -62,17 +83,21 @@ def _draw_speedups(trainings: Sequence[Training], workers: list[int], copies_gai
             axes.plot(shares, speedups, linestyle="", markersize=7, color=MODE_COLOURS[mode], zorder=3, **look)
         curve = np.linspace(0, 1, 101)
         for count, dashes in zip(workers, ("-", "-.", ":"), strict=False):
-            limit = f"limit of {count} rollout workers (Amdahl's law)"
-            axes.plot(curve, 1 / (1 - curve + curve / count), dashes, color=BLACK, linewidth=1.4, label=limit)
+            limit = f"limit if {count} workers divide only the collecting (Amdahl's law)"
+            colour = MODE_COLOURS["threads"]
+            axes.plot(curve, 1 / (1 - curve + curve / count), dashes, color=colour, linewidth=1.4, label=limit)
         axes.axhline(1, color=GREY, linewidth=1)
         if copies_gain:
-            axes.axhline(copies_gain, color=GREY, linestyle="--", linewidth=1.4, label="independent runs of PPO")
-        axes.set(xlim=(-0.02, 1.02), ylabel="measured speedup over the serial run")
+            machine = "what the cores give to separate serial runs of PPO"
+            axes.axhline(copies_gain, color=GREY, linestyle="--", linewidth=1.4, label=machine)
+        axes.set(xlim=(-0.03, 1.15 if wide else 1.25), ylabel="measured speedup over the serial run")
         axes.set_xlabel("share of the serial run that is spent collecting")
+        axes.set_xticks(np.linspace(0, 1, 6))
         axes.xaxis.set_major_formatter(PercentFormatter(1))
         axes.grid(False, axis="x")
+        _draw_names(axes, trainings)
         canvas.legend(columns=2 if wide else 1)
-        caption = "Each algorithm trains to its target once in each mode. Processes and MPI are in the table."
+        caption = "Each algorithm trains to its target in each mode. Processes and MPI are in the table."
         return canvas.figure(caption, "Each algorithm's speedup over its share of collecting, with Amdahl's curve")
 
 

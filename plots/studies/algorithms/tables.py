@@ -47,20 +47,23 @@ def convergence_table(trainings: Sequence[Training], records: RecordSet) -> Tabl
             whole(steps),
             whole(steps / estimates["run_seconds"].value),
             percent(estimates["evaluating_share"].value),
+            str(training.serial.configuration["evaluation"]["episodes"]),
         )
         rows.append(Row(cells))
     figures = ("target", "steps to the target", "steps trained", "serial steps/s", "time spent evaluating")
-    columns = ("algorithm", "target from", "digest of the weights", *figures)
+    columns = ("algorithm", "target from", "digest of the weights", *figures, "episodes of an evaluation")
     title = "Convergence of the timed seed, in environment steps"
     return figures_table("algorithms.convergence", title, columns, rows, texts=3)
 
 
-def _communication_cells(records: RecordSet, cell: str) -> list[str]:
+def _communication_cells(records: RecordSet, cell: str, directions: int = 1) -> list[str]:
+    """`directions` is 2 for all-reduce, whose record counts only what a rank sends. It receives as much."""
     if not cell:
         return [NOTHING] * (1 + len(_COMMUNICATION))
     study = cell.partition(".")[0]
     step_bytes, *shares = (Estimates(records).of(f"{study}.{name}", cell) for name in _COMMUNICATION)
-    cells = [str(records.plan["cells"][cell]["workers"]), number(step_bytes.value) if step_bytes else NOTHING]
+    cells = [str(records.plan["cells"][cell]["workers"])]
+    cells.append(number(directions * step_bytes.value) if step_bytes else NOTHING)
     return cells + [percent(share.value) if share else NOTHING for share in shares]
 
 
@@ -75,9 +78,9 @@ def communication_table(trainings: Sequence[Training], records: RecordSet) -> Ta
     rows = []
     for training in trainings:
         of_rollouts = _communication_cells(records, training.rows["mpi"].name if "mpi" in training.rows else "")
-        of_all_reduce = _communication_cells(records, _all_reduce_cell(records, training))
+        of_all_reduce = _communication_cells(records, _all_reduce_cell(records, training), directions=2)
         rows.append(Row((training.algorithm, *of_rollouts, *of_all_reduce)))
     figures = ("ranks", "bytes per step", "time in transfer", "time waiting")
     columns = ("algorithm", *(f"{way}: {figure}" for way in ("rollouts", "all-reduce") for figure in figures))
-    title = "Communication with MPI: the first rank's bytes for each environment step, and shares of its training time"
+    title = "Communication with MPI: the bytes that the first rank sends and receives, and shares of its training time"
     return figures_table("algorithms.communication", title, columns, rows)
