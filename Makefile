@@ -8,6 +8,7 @@
 ## Build
 ##   make prl                            build only the program build/prl: the quickest start
 ##   make build [PRESET=release]         build everything (also: dev portable asan-ubsan tsan)
+##   make plain_ppo                      build only examples/plain_ppo, the textbook PPO
 ##   make bench-programs PROGRAMS=...    build only these benchmark programs, as make bench does
 ##   make install [PREFIX=/usr/local]    install prl, and the libraries for find_package(prl)
 ##   make prerequisites                  only install what the other targets need
@@ -53,7 +54,7 @@ MAKEFLAGS += --no-builtin-rules --no-print-directory
 .SUFFIXES:
 .DELETE_ON_ERROR:
 .DEFAULT_GOAL := help
-.PHONY: help reproduce test test-quick docs plots difference bench bench-programs limits bench-targets modes compare regress prl build install prerequisites peers format check lint tidy clean distclean FORCE
+.PHONY: help reproduce test test-quick docs plots difference bench bench-programs limits bench-targets modes compare regress prl plain_ppo build install prerequisites peers format check lint tidy clean distclean FORCE
 
 PROFILE ?= default
 PRESET ?= release
@@ -199,7 +200,8 @@ bench: $(python_packages) | $(if $(filter build reproduce test install,$(MAKECMD
 bench-programs: $(build_dir)/configured.stamp
 	@$(ninja) -j $(JOBS) prl $(PROGRAMS)
 
-limits: build $(python_packages)
+limits: $(build_dir)/configured.stamp $(python_packages)
+	@$(ninja) -j $(JOBS) prl limit_programs
 	@$(python) -m benchmarks.limits --build $(build_dir) --filter=$(filter)
 
 # One of the groups needs Stable-Baselines3, and says so where it can't be installed.
@@ -229,6 +231,9 @@ build: $(build_dir)/configured.stamp
 
 prl: $(build_dir)/configured.stamp
 	@$(ninja) -j $(JOBS) $(program_targets)
+
+plain_ppo: $(build_dir)/configured.stamp
+	@$(ninja) -j $(JOBS) plain_ppo
 
 install: build
 	@cmake --install $(build_dir) --prefix "$(PREFIX)"

@@ -8,3 +8,7 @@ foreach(method ppo reinforce dqn a3c parameter_server)
 endforeach()
 target_link_libraries(ppo_from_parts PRIVATE fmt::fmt)
 target_link_libraries(parameter_server_from_parts PRIVATE prl_mpi)
+
+if(PRL_WITH_TORCH)
+  add_subdirectory(plain_ppo)
+endif()

@@ -40,15 +40,16 @@ function(prl_add_program path)
   prl_link_tests(${name} ${path}.cpp ${ARGN})
 endfunction()
 
-# `make test` builds this target, and runs the tests with the label "main": the Catch2 tests of these folders, and the
-# Python tests of main_tests.txt.
+# `make test` builds this target, and runs the tests with the label "main": the Catch2 tests of these two folders, the
+# tests of the three collectors and of all-reduce, and the Python tests of main_tests.txt.
 set(prl_main_folders "^(algorithms|envs)/")
+set(prl_main_parallel_tests "^parallel/.*/(parallel|mpi)_((thread_|process_)?collector|agreement|collective)_test$")
 add_custom_target(main_test_programs)
 add_dependencies(main_test_programs prl core_distance prl_torch_library returns fake_machine)
 
 # prl_label_if_main(PATH PROGRAM): PROGRAM runs the tests of tests/PATH.cpp.
 function(prl_label_if_main path program)
-  if(path MATCHES ${prl_main_folders})
+  if(path MATCHES ${prl_main_folders} OR path MATCHES ${prl_main_parallel_tests})
     get_filename_component(name ${path} NAME)
     set_tests_properties(${name} PROPERTIES LABELS main)
     add_dependencies(main_test_programs ${program})
@@ -88,7 +89,7 @@ function(prl_add_test_group group paths)
 
     prl_add_program(${path} ${ARGN})
     set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
-    add_test(NAME ${name} COMMAND ${group} --filenames-as-tags "[#${name}]")
+    add_test(NAME ${name} COMMAND ${group} --filenames-as-tags "[#${name}]~[long]")
     set_tests_properties(${name} PROPERTIES TIMEOUT ${prl_hang_seconds})
     prl_label_if_main(${path} ${group})
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path}.cpp)
@@ -107,16 +108,20 @@ function(prl_add_tests folder)
   list(FILTER sources EXCLUDE REGEX "/mpi_")
   set(plain "")
   set(with_torch "")
+  set(main "")
   foreach(source ${sources})
     string(REGEX REPLACE "\\.cpp$" "" path ${source})
     file(STRINGS ${source} includes_torch REGEX "#include <torch/")
     if(includes_torch)
       list(APPEND with_torch ${path})
+    elseif(path MATCHES ${prl_main_parallel_tests})
+      list(APPEND main ${path})
     else()
       list(APPEND plain ${path})
     endif()
   endforeach()
   prl_add_test_group(${folder}_tests "${plain}" ${ARGN})
+  prl_add_test_group(${folder}_main_tests "${main}" ${ARGN})
   prl_add_test_group(${folder}_torch_tests "${with_torch}" ${ARGN})
 endfunction()
 
@@ -132,6 +137,7 @@ prl_add_tests(device prl_device prl_algorithms prl_cold_code)
 target_link_libraries(device_tensor_learner_test PRIVATE prl_torch_library)
 prl_add_tests(parallel prl_parallel prl_envs prl_tabular prl_cold_code)
 prl_add_tests(runner prl_runner prl_cold_code)
+prl_add_tests(examples plain_ppo_modes prl_envs prl_algorithms prl_cold_code)
 prl_add_tests(experiments prl_gpu_rows)
 prl_add_tests(benchmarks prl_benchmark nlohmann_json::nlohmann_json)
 
@@ -157,6 +163,10 @@ add_test(NAME mujoco_records
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_mujoco.py ${prl_gymnasium_records})
 set_tests_properties(mujoco_records PROPERTIES FIXTURES_SETUP mujoco TIMEOUT ${prl_hang_seconds})
 set_tests_properties(mujoco_test PROPERTIES FIXTURES_REQUIRED mujoco)
+if(TARGET envs_tests)
+  add_test(NAME mujoco_long_test COMMAND envs_tests "[long]")
+  set_tests_properties(mujoco_long_test PROPERTIES TIMEOUT ${prl_hang_seconds} COST 60)
+endif()
 
 add_test(NAME simple_spread_records
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/envs/record_simple_spread.py ${prl_gymnasium_records})
@@ -197,6 +207,10 @@ foreach(source ${prl_mpi_tests})
     add_test(NAME ${name}_${ranks} COMMAND ${prl_start_ranks} ${ranks} $<TARGET_FILE:${name}>)
     set_tests_properties(${name}_${ranks} PROPERTIES TIMEOUT ${prl_hang_seconds} PROCESSORS 2)
   endforeach()
+  if(source MATCHES ${prl_main_parallel_tests})
+    set_tests_properties(${name}_2 PROPERTIES LABELS main)
+    add_dependencies(main_test_programs ${name})
+  endif()
 endforeach()
 # With more ranks than cores, Open MPI yields the core at every poll. Beside other work each of this test's thousands of
 # meetings would then wait for many time slices. prl's ranks sleep between their polls anyway.
@@ -262,7 +276,8 @@ prl_add_long_pytest(cli 800 -n ${prl_cores_and_one} --no-loadscope-reorder
   --ignore ${prl_counts_processes} ${prl_without_report_pytests} tests/cli)
 prl_add_long_pytest(cli_reports 250 -n ${prl_half_and_one} --no-loadscope-reorder
   --deselect ${prl_counts_namespaces} ${prl_report_pytests})
-prl_add_long_pytest(python 200 -n ${prl_half_and_one} tests/python tests/experiments tests/tools)
+prl_add_long_pytest(python 200 -n ${prl_half_and_one} tests/python tests/experiments tests/tools
+  tests/examples)
 # `make test ALL=pages` runs this group alone, and builds only the program for it.
 prl_add_long_pytest(pages 100 -n ${prl_cores} tests/plots)
 set_tests_properties(pytest_pages PROPERTIES LABELS pages)

@@ -1,0 +1,68 @@
+"""examples/three_tables.py gives the report's figures from the report's records, and its own records open too."""
+
+import importlib.util
+import subprocess
+import sys
+from statistics import median
+
+import pytest
+from program import PRL, ROOT
+
+from experiments.criteria.documents import load_documents
+from experiments.freeze import REFERENCE
+from plots.estimates.estimates import Estimates
+from plots.records import load_records
+from plots.records.archive import unpacked
+from plots.studies.ppo.deliveries import has_deliveries
+from plots.studies.ppo.timing import Timing
+
+SCRIPT = ROOT / "examples/three_tables.py"
+specification = importlib.util.spec_from_file_location("three_tables", SCRIPT)
+script = importlib.util.module_from_spec(specification)
+specification.loader.exec_module(script)
+
+
+def test_it_gives_the_figures_of_the_reference_report():
+    records = load_records(REFERENCE / "records")
+    report = Estimates(records)
+    with unpacked(REFERENCE / "records", "ppo.tar.xz") as folder:
+        for name in script.REPORTED_SPEEDUPS:
+            assert script.speedup(folder, name) == pytest.approx(report.of("ppo.speedup", name, "wait.serial").value)
+        for name in script.REPORTED_CONVERGENCE:
+            steps = median(map(script.steps_to_target, script.read(folder, name)))
+            assert steps == report.of("ppo.steps_to_target", name, target=-200).value
+        clock = "_delivery" if has_deliveries(Timing(records, "wait"), 8) else ""
+        for purpose in script.REPORTED_MILLISECONDS:
+            own = median(script.milliseconds(record, purpose) for record in script.read(folder, "wait.mpi-8"))
+            assert own == pytest.approx(1000 * report.of(f"ppo.{purpose}{clock}_seconds", "wait.mpi-8").value)
+
+
+def test_its_reported_figures_are_the_documents():
+    documents = load_documents()
+    serial, *parallel = documents.rows("D4.speed")
+    assert serial["fps"] == script.REPORTED_SERIAL_SPEED
+    assert [row[2:] for row in script.REPORTED_SPEEDUPS.values()] == [(r["workers"], r["speedup"]) for r in parallel]
+    convergence = [tuple(row.values())[1:] for row in documents.rows("D4.convergence")]
+    assert [row[1:] for row in script.REPORTED_CONVERGENCE.values()] == convergence[:2]
+    milliseconds = [row["mean_ms"] for row in documents.rows("D4.communication")]
+    assert list(script.REPORTED_MILLISECONDS.values()) == milliseconds
+
+
+def test_it_trains_and_prints_all_three_tables(tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr(script, "REPORTED_SERIAL_SPEED", 20)
+    monkeypatch.setattr(script, "ROUND_STEPS", 16)
+    monkeypatch.setattr(script, "TRAINING", "--env Pendulum-v1 --hidden 8 --minibatch 16 --progress none")
+    monkeypatch.setattr(script.tempfile, "tempdir", str(tmp_path))
+    monkeypatch.setattr(sys, "argv", ["three_tables", "--prl", str(PRL), "--launches", "1", "--seeds", "1"])
+    script.main()
+    printed = capsys.readouterr().out
+    assert all(figure in printed for figure in ("5.5", "31,500", "132.7"))
+    (ranks,) = script.read(next(tmp_path.glob("three-tables-*")), "wait.mpi-8")
+    assert ranks["communication"]["weights"]["mean_delivery_seconds"] > 0
+
+
+def test_a_folder_without_records_is_named(tmp_path):
+    ended = subprocess.run([sys.executable, SCRIPT, "--read", tmp_path], capture_output=True, text=True)
+    assert ended.returncode == 1
+    assert str(tmp_path) in ended.stderr
+    assert "Traceback" not in ended.stderr
