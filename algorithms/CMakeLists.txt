@@ -6,8 +6,9 @@ target_link_libraries(prl_algorithms PUBLIC prl_core prl_tabular)
 target_precompile_headers(prl_algorithms PRIVATE ${prl_standard_headers})
 file(GLOB own_names */*_descriptor.cpp)
 prl_compile_together(prl_algorithms ${own_names} ppo/ppo_presets.cpp reinforce/reinforce_presets.cpp)
-prl_hot_sources(prl_algorithms */*_loss.cpp actor_critic/actor_critic.cpp dqn/dqn.cpp ppo/ppo.cpp reinforce/reinforce.cpp
-  sac/sac.cpp trpo/trpo.cpp trpo/trust_region.cpp networks/backpropagation.cpp networks/dense_passes.cpp
+# An algorithm's folder has a descriptor, and its learner is in the file that is named like the folder.
+list(TRANSFORM own_names REPLACE ".*/([^/]+)/[^/]+$" "\\1/\\1.cpp" OUTPUT_VARIABLE learners)
+prl_hot_sources(prl_algorithms */*_loss.cpp ${learners} trpo/trust_region.cpp networks/backpropagation.cpp networks/dense_passes.cpp
   networks/flat_network.cpp networks/hidden_layers.cpp networks/image_network.cpp networks/initialisation.cpp networks/lstm_passes.cpp networks/mlp.cpp networks/policy_*.cpp normalisation/*.cpp
   optimisers/*.cpp ppo/lag_correction.cpp returns/vtrace.cpp)
 

@@ -13,8 +13,8 @@
 
 #include <algorithm>
 
-#include "algorithms/descriptor.hpp"
 #include "benchmarks/micro/support/harness.hpp"
+#include "benchmarks/micro/support/preset_network.hpp"
 #include "benchmarks/micro/support/strict_reporter.hpp"
 #include "benchmarks/micro/support/timed_rounds.hpp"
 #include "device/platform/cuda_device.hpp"
@@ -32,9 +32,7 @@ TrainOptions options_of(const Cell& cell, int workers) {
   TrainOptions options;
   options.algorithm = cell.algorithm;
   RunConfiguration& c = options.base;
-  const bool discrete = why_not(cell.algorithm, ActionKind::kDiscrete).empty();
-  const bool agents = descriptor_of(default_setting(cell.algorithm)).capabilities.multi_agent;
-  c.environment = agents ? "simple_spread_v4" : discrete ? "CartPole-v1" : "Pendulum-v1";
+  c.environment = example_environment(cell.algorithm);
   for (const RulePreset& preset : presets_of(cell.algorithm, c.environment)) {
     if (preset.name == "fast") c.preset = preset.name;
   }
@@ -224,6 +222,7 @@ void register_round_matrix() {
   }
   register_costly_rounds();
   register_large_rounds();
+  register_step_cost_rounds();
 }
 
 }  // namespace prl

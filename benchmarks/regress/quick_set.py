@@ -8,6 +8,8 @@ decides). MPI has few rows, since each needs a launch of its own.
 
 from __future__ import annotations
 
+import re
+
 from benchmarks.regress.footprint import START_UP
 
 ROWS_OF_PROGRAM = {
@@ -72,3 +74,11 @@ ROWS_OF_PROGRAM = {
 QUICK_SET = tuple(row for rows in ROWS_OF_PROGRAM.values() for row in rows)
 TIMED_ROWS = (*QUICK_SET, *START_UP)
 GATED_PROGRAMS = tuple(f"benchmarks/{program}" for program in ROWS_OF_PROGRAM)
+
+
+def is_timed(name: str) -> bool:
+    """An algorithm without a chosen row is timed by its serial round, which training_round makes from its descriptor."""
+    if name in TIMED_ROWS:
+        return True
+    serial_round = re.fullmatch(r"([^/]+/)round/serial/workers:1", name)
+    return serial_round is not None and not any(row.startswith(serial_round[1]) for row in QUICK_SET)

@@ -13,7 +13,7 @@ from benchmarks.regress.building import Side
 from benchmarks.regress.footprint import START_UP
 from benchmarks.regress.intended import REDEFINED, Intention, reason_for
 from benchmarks.regress.interleaving import Sides
-from benchmarks.regress.quick_set import QUICK_SET, TIMED_ROWS
+from benchmarks.regress.quick_set import QUICK_SET, TIMED_ROWS, is_timed
 from benchmarks.regress.record import SavedBase
 from benchmarks.regress.verdicts import GONE, NEW, NOT_RUN, SAME_CODE, Finding
 from benchmarks.run_all import select
@@ -75,7 +75,7 @@ def rows_of(side: Side) -> list[Benchmark]:
 def wanted_rows(rows: Sequence[Benchmark], pattern: str | None) -> list[Benchmark]:
     """Raises BenchmarkError for a filter that is no regular expression."""
     if pattern is None:
-        return [row for row in rows if short_name(row.name) in TIMED_ROWS]
+        return [row for row in rows if is_timed(short_name(row.name))]
     try:
         return matching(list(rows), pattern)
     except re.error as error:
@@ -102,7 +102,7 @@ def _gone(missing: Sequence[Benchmark], pattern: str | None, base: Side | SavedB
     # Whoever removes a row also takes it out of head's set, so the base's set is searched too.
     listing = base.source / "benchmarks/regress/quick_set.py"
     text = listing.read_text(encoding="utf-8") if listing.exists() else ""
-    return [name for name in names if name in TIMED_ROWS or f'"{name}"' in text]
+    return [name for name in names if is_timed(name) or f'"{name}"' in text]
 
 
 def select_rows(

@@ -47,7 +47,9 @@ SteadyLoop learning(bool brief, const std::string& rule, const std::string& pres
   if (brief) shorten(network.preset);
   if (steps_per_round > 0) network.preset.steps_per_round = steps_per_round;
   // So that every counted round has updates.
-  if (auto* sac = std::get_if<SacSetting>(&network.preset.setting)) sac->learning_starts = 0;
+  for (const SettingField& field : fields_of(network.preset.setting)) {
+    if (field.name == "learning_starts") *std::get<int*>(field.value) = 0;
+  }
   const auto learned = std::make_shared<LearnedRound>(std::move(network), kEnvironments);
   return {rule + "/update/" + preset, [learned] { learned->once(); }};
 }
@@ -126,7 +128,7 @@ SteadyLoop stepping(const std::string& name, OptimiserKind kind) {
           }};
 }
 
-std::vector<SteadyLoop> all_loops(bool brief) {
+std::vector<SteadyLoop> chosen_loops(bool brief) {
   return {
       learning(brief, "ppo", "d4", "Pendulum-v1", 128),
       learning(brief, "a2c", "tuned", "CartPole-v1"),
@@ -150,6 +152,21 @@ std::vector<SteadyLoop> all_loops(bool brief) {
               }),
       stepping("adam", OptimiserKind::kAdam),
       stepping("rmsprop", OptimiserKind::kRmsProp)};
+}
+
+// An algorithm without a chosen loop gets one with its default preset.
+std::vector<SteadyLoop> all_loops(bool brief) {
+  constexpr int kStepsPerRound = 208;
+  std::vector<SteadyLoop> loops = chosen_loops(brief);
+  for (const std::string_view name : rule_names()) {
+    const std::string rule(name);
+    const auto is_its_loop = [&](const SteadyLoop& loop) { return loop.name.starts_with(rule + "/update/"); };
+    if (std::ranges::any_of(loops, is_its_loop)) continue;
+    const std::string environment = example_environment(rule);
+    const std::string preset(presets_of(rule, environment).front().name);
+    loops.push_back(learning(brief, rule, preset, environment, kStepsPerRound));
+  }
+  return loops;
 }
 
 }  // namespace

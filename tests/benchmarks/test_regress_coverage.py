@@ -14,7 +14,7 @@ from benchmarks.regress.footprint import peak_bytes
 from benchmarks.regress.intended import read_intended
 from benchmarks.regress.learning import TASKS, compare_learning, train
 from benchmarks.regress.planted import LEARNING_FAULT, PLANTS, planted_text
-from benchmarks.regress.quick_set import QUICK_SET, ROWS_OF_PROGRAM
+from benchmarks.regress.quick_set import QUICK_SET, ROWS_OF_PROGRAM, is_timed
 from benchmarks.regress.record import read_base
 from benchmarks.table import short_name
 
@@ -27,7 +27,9 @@ def test_every_algorithm_and_parallel_choice_is_gated():
     listed = json.loads(subprocess.check_output([PRL, "list", "--json"]))
     cells = [cell for cell in listed["cells"] + listed["tabular_cells"] if cell["available"]]
     algorithms = {cell["algorithm"] for cell in cells}
-    assert algorithms <= {name.split("/")[0] for name in QUICK_SET}
+    timed = [*QUICK_SET, *filter(is_timed, (f"{algorithm}/round/serial/workers:1" for algorithm in algorithms))]
+    assert algorithms <= {name.split("/")[0] for name in timed}
+    assert is_timed("unknown/round/serial/workers:1") and not is_timed("a2c/round/serial/workers:1")
     assert algorithms <= {task.split("/")[1] for task in TASKS}
     rounds = [name for name in QUICK_SET if re.search("/round/|^tabular/", name)]
     words = set(re.split("[/_]", "/".join(rounds)))

@@ -5,13 +5,13 @@ import subprocess
 import sys
 
 import pytest
-from program import PRL, ROOT, digest, read_json, run
+from program import PRL, ROOT, digest, environments_of, read_json, run
 
 from experiments.check_report import measured_rows_html
 
 LISTED = json.loads(subprocess.check_output([PRL, "list", "--json"]))
 MODES = [f"--collect {place} --workers 2" for place in ("threads", "processes", "mpi")]
-ENVIRONMENTS = {"sac": "Pendulum-v1", "ippo": "simple_spread_v4", "mappo": "simple_spread_v4"}
+ENVIRONMENTS = {"ippo": "simple_spread_v4", "mappo": "simple_spread_v4"}
 
 
 def algorithms(table):
@@ -20,7 +20,7 @@ def algorithms(table):
 
 @pytest.mark.parametrize("algorithm", algorithms("cells"))
 def test_a_network_is_trained_alike_in_every_mode(tmp_path, algorithm):
-    options = f"--algorithm {algorithm} --env {ENVIRONMENTS.get(algorithm, 'CartPole-v1')} --shards 2"
+    options = f"--algorithm {algorithm} --env {ENVIRONMENTS.get(algorithm, environments_of(algorithm)[0])} --shards 2"
     serial = digest(tmp_path, options, "--rounds 3")
     assert digest(tmp_path, options, "--rounds 2") != serial, "the third round changed no parameter"
     for mode in [*MODES, *(f"{mode} --agreement all-reduce" for mode in MODES)]:

@@ -7,7 +7,7 @@ import re
 import subprocess
 from dataclasses import dataclass
 
-from program import PRL, ROOT
+from program import PRL, ROOT, environments_of
 
 # By the type that the help gives an option. Choices list their own values, and any other type takes its example.
 VALUES = {
@@ -181,7 +181,8 @@ class Draw:
     def _environment(self):
         if self.tabular:
             return self.random.choice(TABLES)
-        names = {"dqn": DISCRETE, "sac": CONTINUOUS}.get(self.algorithm, DISCRETE + CONTINUOUS)
+        takes = environments_of(self.algorithm)
+        names = [name for kind in (DISCRETE, CONTINUOUS) if kind[0] in takes for name in kind]
         if self.algorithm in ("ippo", "mappo"):
             names = [self.random.choice(names), "simple_spread_v4"]
         if self.base["--collect"] == "gpu":

@@ -258,8 +258,23 @@ def run(arguments: Sequence[str], folder: Path, **how: Any) -> Outcome:
 def small(words: Sequence[str]) -> list[str]:
     """What makes a run with these options small: the options that its rule has."""
     rule = words[words.index("--algorithm") + 1] if "--algorithm" in words else "ppo"
-    of_epochs = dict.fromkeys(("ppo", "trpo", "ippo", "mappo"), SMALL)
-    return {**of_epochs, "dqn": SMALL_DQN, "sac": SMALL_SAC, "reinforce": SMALL_EPISODES}.get(rule, SMALL_ROUND)
+    settings = {name for preset in presets_of(rule) for name in preset["settings"]}
+    by_setting = {"epochs": SMALL, "train_every": SMALL_DQN, "updates_per_step": SMALL_SAC, "episodes": SMALL_EPISODES}
+    return next((options for setting, options in by_setting.items() if setting in settings), SMALL_ROUND)
+
+
+@functools.cache
+def _listed() -> dict[str, Any]:
+    return json.loads(subprocess.check_output([PRL, "list", "--json"]))
+
+
+def presets_of(algorithm: str) -> list[dict[str, Any]]:
+    """The algorithm's presets, for each built-in environment that it can train on."""
+    return [preset for preset in _listed()["presets"] if preset["algorithm"] == algorithm]
+
+
+def environments_of(algorithm: str) -> list[str]:
+    return list(dict.fromkeys(preset["environment"] for preset in presets_of(algorithm)))
 
 
 @functools.cache

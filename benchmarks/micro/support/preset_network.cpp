@@ -40,6 +40,11 @@ RulePreset known_preset(std::string_view name, std::string_view environment, std
 
 }  // namespace
 
+std::string example_environment(std::string_view rule) {
+  if (descriptor_of(default_setting(rule)).capabilities.multi_agent) return std::string(SimpleSpread::kName);
+  return why_not(rule, ActionKind::kDiscrete).empty() ? "CartPole-v1" : "Pendulum-v1";
+}
+
 RulePreset preset_for(std::string_view preset_name, std::string_view environment_name, std::string_view rule) {
   const EnvironmentInfo info = known_environment(environment_name).info();
   RulePreset preset = known_preset(preset_name, environment_name, rule);

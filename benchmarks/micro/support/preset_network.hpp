@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "algorithms/registry.hpp"
@@ -24,5 +25,8 @@ struct PresetNetwork {
 
 PresetNetwork make_preset_network(std::string_view preset, std::string_view environment, std::uint64_t seed,
                                   std::string_view rule = "ppo");
+
+// A built-in environment that suits the algorithm's descriptor: CartPole-v1 if it can, else Pendulum-v1 or simple_spread_v4.
+std::string example_environment(std::string_view rule);
 
 }  // namespace prl
