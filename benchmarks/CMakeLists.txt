@@ -13,6 +13,8 @@ target_link_libraries(prl_benchmark
 
 # Every program that `make bench` can run.
 add_custom_target(benchmark_programs)
+# Every program that `make limits` runs.
+add_custom_target(limit_programs)
 
 # The headers that most benchmarks include, compiled once.
 file(CONFIGURE OUTPUT headers.cpp CONTENT "")
@@ -27,6 +29,8 @@ function(prl_add_benchmark path)
   target_link_libraries(${name} PRIVATE prl_benchmark ${ARGN})
   if(path MATCHES "^micro/")
     add_dependencies(benchmark_programs ${name})
+  elseif(CMAKE_CURRENT_SOURCE_DIR MATCHES "/limits$")
+    add_dependencies(limit_programs ${name})
   endif()
   # These two libraries add compiler options, which a precompiled header would have to share.
   if(NOT "prl_torch" IN_LIST ARGN AND NOT "prl_environment_loops" IN_LIST ARGN)
@@ -47,6 +51,7 @@ prl_add_benchmark(micro/round_update)
 prl_add_benchmark(micro/schedule)
 prl_add_benchmark(micro/shared_steps)
 prl_add_benchmark(micro/tabular_updates prl_tabular)
+prl_add_benchmark(micro/thread_team)
 if(TARGET prl_mujoco_headers)
   prl_add_benchmark(micro/simulator_stepping prl_simulators prl_mujoco_headers prl_runner fmt::fmt)
 else()
@@ -78,7 +83,11 @@ prl_add_benchmark(micro/parameter_meetings prl_mpi_benchmark)
 prl_add_benchmark(micro/parameter_server prl_mpi_benchmark)
 prl_add_benchmark(micro/table_agreements prl_mpi_benchmark)
 prl_add_benchmark(micro/training_round prl_mpi_benchmark)
-target_sources(training_round PRIVATE micro/costly_rounds.cpp micro/large_rounds.cpp micro/round_matrix.cpp)
+target_sources(training_round PRIVATE micro/costly_rounds.cpp micro/large_rounds.cpp micro/round_matrix.cpp
+  micro/step_cost_rounds.cpp)
+if(PRL_WITH_TORCH)
+  prl_add_benchmark(micro/plain_rounds prl_mpi_benchmark plain_ppo_modes)
+endif()
 prl_add_benchmark(micro/user_module prl_mpi_benchmark)
 # That program looks for its networks beside itself, so it holds no path of the checkout.
 configure_file(../examples/my_net.py my_net.py COPYONLY)

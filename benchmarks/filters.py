@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable, Sequence
 from difflib import SequenceMatcher
 
+from benchmarks.parts import rows as parts
 from benchmarks.programs import Benchmark
 from benchmarks.table import short_name
 from prl.modes import flags_and_benchmarks
@@ -94,6 +95,9 @@ def matching(rows: Sequence[Benchmark], pattern: str) -> list[Benchmark]:
     if pattern.startswith("-"):
         excluded = set(matching(rows, pattern[1:]))
         return [row for row in rows if row not in excluded]
+    if pattern == parts.FILTER:
+        names = parts.all_names()
+        return [row for row in rows if short_name(row.name) in names]
     if pattern in PICTURES:
         shown = names_in_picture([short_name(row.name) for row in rows], pattern)
         return [row for row in rows if short_name(row.name) in shown]

@@ -1,7 +1,8 @@
 """Launches a small selection of benchmarks again and again, until the intervals of its speedups are narrow.
 
 A core of a shared machine can be slow for seconds. One launch fits into such a spell, and its repetitions then agree
-on a speedup that the next launch does not repeat. So only several launches can end the measurement early.
+on a speedup that the next launch does not repeat. So each launch gives one value, and only several can end the
+measurement early.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from benchmarks.speedup import summarise
+from benchmarks.speedup import LAUNCH, summarise
 from benchmarks.table import short_name
 from prl.measuring.estimates import half_width
 from prl.suite_path import PROGRAM_AS_TYPED
@@ -60,7 +61,7 @@ def launch_until_narrow(
             break
         keep(document)
         further, failures = launch()
-        document["benchmarks"] += further["benchmarks"]
+        document["benchmarks"] += [result | {LAUNCH: launches} for result in further["benchmarks"]]
         _renumber(document["benchmarks"])
         launches += 1
     return document, failures

@@ -9,20 +9,22 @@ from functools import partial
 from pathlib import Path
 
 from benchmarks.filters import matching
+from benchmarks.parts import rows as parts
 from benchmarks.programs import Benchmark, find_benchmarks, rows_of_programs
 from prl.launcher import BenchmarkError
 
 _ALL_PROGRAMS = "benchmark_programs"
 _LIBTORCH = "prl_torch_library"
-_LINKED_WITH_LIBTORCH = {_ALL_PROGRAMS, "layer_products", "policy_inference"}
+_LINKED_WITH_LIBTORCH = {_ALL_PROGRAMS, "layer_products", "plain_rounds", "policy_inference"}
 _ROW_WITH_LIBTORCH = re.compile(r"/autograd|/module:|/round/gpu")
 # A part of a name, and all programs that have a row with it.
 PROGRAMS_WITH = {
     "/round/": {"training_round", "user_module"},
     "/end_to_end/": {"training_round"},
     "/busy_neighbour/": {"training_round"},
+    "/step_cost/": {"training_round"},
     "/update/": {"agreement", "dqn_update", "policy_update", "ppo_update", "round_update", "tabular_updates"}
-    | {"user_module"},
+    | {"thread_team", "user_module"},
     "ppo/update/": {"ppo_update", "round_update", "user_module"},
     "dqn/update/": {"dqn_update"},
     "agreement/": {"agreement"},
@@ -32,6 +34,7 @@ PROGRAMS_WITH = {
     "gpu/": {"gpu_launches", "training_round"},
     "image/": {"images"},
     "meeting/": {"parameter_meetings"},
+    "plain_ppo/": {"plain_rounds"},
     "policy/": {"policy_inference", "user_module"},
     "product/": {"layer_products"},
     "replay/": {"images", "replay", "tabular_updates"},
@@ -39,9 +42,14 @@ PROGRAMS_WITH = {
     "schedule/": {"schedule"},
     "simulator/": {"simulator_stepping"},
     "tabular/": {"table_agreements", "tabular_updates"},
+    "team/": {"thread_team"},
     "transport/": {"transport"},
     "five-modes": {"training_round"},
     "variants": {"training_round"},
+}
+_PROGRAMS_OF_PARTS = {
+    *("agreement", "environment_stepping", "layer_products", "plain_rounds", "ppo_update", "simulator_stepping"),
+    *("thread_team", "training_round", "transport", "bare_stepping", "multiply_add"),
 }
 
 
@@ -57,6 +65,8 @@ def _required_text(pattern: str) -> str:
 
 def programs_for(pattern: str) -> set[str]:
     """The names of the programs that can have a row which matches. It is empty if any program can."""
+    if pattern == parts.FILTER:
+        return _PROGRAMS_OF_PARTS
     text = _required_text(pattern)
     candidates = [programs for part, programs in PROGRAMS_WITH.items() if part in text]
     return set.intersection(*candidates) if candidates else set()

@@ -16,11 +16,11 @@ REPETITIONS = 5
 
 
 def repeated(launch: Sequence[Benchmark], repetitions: int, min_time_seconds: float) -> list[str]:
-    """Google Benchmark's options; the time is a repetition's. An MPI row is alone in its launch, so it has no order."""
+    """Google Benchmark's options; the time is a repetition's. An MPI row that is alone in its launch has no order."""
     options = [f"--benchmark_min_time={min_time_seconds}"]
     if repetitions > 1:
         options.append(f"--benchmark_repetitions={repetitions}")
-        options += [] if launch[0].ranks else ["--benchmark_enable_random_interleaving=true"]
+        options += [] if launch[0].ranks and len(launch) == 1 else ["--benchmark_enable_random_interleaving=true"]
     return options
 
 

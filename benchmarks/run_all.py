@@ -3,7 +3,7 @@
     python -m benchmarks.run_all [--filter REGEX] [--build DIR] [--output DIR]
 
 Writes one JSON document a program, Google Benchmark's own with every repetition, of what the last call ran of it, and a
-figure of all that it ran; their times are those of the fastest repetition. Where `make limits` has measured this machine,
+figure and summary.json of all that it ran; their times are those of the fastest repetition. Where `make limits` has measured this machine,
 both have the benchmarks' share of the limit. Exit status: 0, 1 if a benchmark failed, 2 on bad input, 130 after Ctrl-C.
 """
 
@@ -24,11 +24,13 @@ from benchmarks.filters import LARGE, matching, nearest_names
 from benchmarks.limits.shares import Shares
 from benchmarks.narrowing import MOST_ROWS, TIME_LIMIT_SECONDS, launch_until_narrow, longer_command, width_note
 from benchmarks.needed_programs import build_rows
+from benchmarks.parts.rows import FILTER as PARTS
 from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks, launches, run_launch
 from prl.machine_load import Load, LoadWatch
 from benchmarks.repetitions import REPETITIONS, fastest, in_order, is_measurement, repeated
 from benchmarks.serial_turns import time_in_turns
 from benchmarks.speedup import summarise, with_serial_rows
+from benchmarks.summary_file import SUMMARY, write_summary
 from benchmarks.table import COLUMNS, render, short_name, speedup_sentence, was_not_run
 from experiments.running.freshness import write_json, write_whole
 from prl.text_table import line_width
@@ -41,11 +43,12 @@ _TIMEOUT_SECONDS = 1800.0
 # Hundreds of rows, and those that start interpreters for one figure, run only where a filter asks for them.
 _BY_FILTER = re.compile(
     r"^(?!ppo/)[^/]+/round/|^gpu/|^ppo/round/gpu|/update/(lstm|masks)|/dict/|gym:(Taxi|CartPole)|/vector:|/module"
-    rf"|/round/.*{LARGE}"
+    rf"|/round/.*{LARGE}|/step_cost/|^plain_ppo/|/floats:"
 )
 _MIN_SECONDS = 0.1
 # The five modes have well over a hundred rows, and should take only a few minutes.
 _MIN_SECONDS_OF_FIVE_MODES = 0.03
+_MIN_SECONDS_OF_FILTER = {"five-modes": _MIN_SECONDS_OF_FIVE_MODES, PARTS: 0.015}
 _FILE_OF_PICTURE = {"five-modes": "speedups.svg", "variants": "variants.svg"}
 _NO_ROUNDS = "{} has no rounds with two workers: measure them with --filter=five-modes"
 
@@ -63,7 +66,7 @@ def measuring_parser(name: str, output: Path) -> argparse.ArgumentParser:
                         help="run the names that this matches, and their serial rows; --filter=-REGEX excludes")  # fmt: skip
     parser.add_argument("--output", type=Path, default=output, metavar="DIR", help="default: results/bench")
     parser.add_argument("--repetitions", type=int, default=REPETITIONS, action=_ExactRepetitions, metavar="N",
-                        help=f"repetitions of each benchmark (default: {REPETITIONS}, and more for up to {MOST_ROWS} rows)")  # fmt: skip
+                        help=f"repetitions of each benchmark (default: {REPETITIONS}, and more for up to {MOST_ROWS} rows); for parts, its launches")  # fmt: skip
     parser.set_defaults(exact_repetitions=False)
     parser.add_argument("--time-limit", type=float, metavar="SECONDS",
                         help=f"stop repeating after this time; needs a filter of at most {MOST_ROWS} rows (default: {TIME_LIMIT_SECONDS:g})")  # fmt: skip
@@ -77,7 +80,7 @@ def parse_arguments() -> argparse.Namespace:
     parser = measuring_parser("benchmarks.run_all", ROOT / "results" / "bench")
     parser.add_argument("--build", type=Path, default=ROOT / "build", metavar="DIR", help="default: build")
     parser.add_argument("--draw", type=Path, metavar="PATH",
-                        help="measure nothing, and draw the speedups of the training_round.json in this folder or .tar.xz")  # fmt: skip
+                        help="measure nothing, and draw the parts.json or training_round.json in this folder or .tar.xz")  # fmt: skip
     parser.add_argument("--compare", type=Path, nargs=2, metavar="PATH",
                         help="measure nothing, and say how many speedups of one such run repeat in another")  # fmt: skip
     parser.add_argument("--make", metavar="PROGRAM", help="first build what the filter needs, as `make bench` does")
@@ -190,13 +193,30 @@ def _write_pictures(pictures: dict[str, bytes], folder: Path) -> None:
         _tell(f"speedup by algorithm and mode in {folder / file}")
 
 
+def _draw(samples: Path, folder: Path) -> None:
+    """Draws the page of the parts and the pictures of rounds, where the samples have them. Raises BenchmarkError."""
+    from benchmarks.parts import files as parts
+    from plots.records.archive import unpacked
+
+    try:
+        with unpacked(samples) as files:
+            has_rounds = (files / "training_round.json").exists()
+            if (files / parts.SAMPLES).exists():
+                parts.write_page(json.loads((files / parts.SAMPLES).read_text(encoding="utf-8")), folder)
+                if not has_rounds:
+                    return
+    except (ValueError, KeyError, TypeError) as error:
+        raise BenchmarkError(f"{samples} has no readable {parts.SAMPLES} or training_round.json: {error}") from error
+    pictures = stored_pictures(samples)
+    if not pictures:
+        raise BenchmarkError(_NO_ROUNDS.format(samples))
+    _write_pictures(pictures, folder)
+
+
 def main() -> int:
     arguments = parse_arguments()
     if arguments.draw:
-        pictures = stored_pictures(arguments.draw)
-        if not pictures:
-            raise BenchmarkError(_NO_ROUNDS.format(arguments.draw))
-        _write_pictures(pictures, arguments.output)
+        _draw(arguments.draw, arguments.output)
         return 0
     if arguments.compare:
         from benchmarks.repeatability import comparison
@@ -222,7 +242,7 @@ def run_selection(everything: list[Benchmark], arguments: argparse.Namespace) ->
         chosen = [b for b in chosen if not _BY_FILTER.search(b.name)]
     chosen = with_serial_rows(chosen, everything)
     if arguments.min_time is None:
-        arguments.min_time = _MIN_SECONDS_OF_FIVE_MODES if arguments.filter == "five-modes" else _MIN_SECONDS
+        arguments.min_time = _MIN_SECONDS_OF_FILTER.get(arguments.filter, _MIN_SECONDS)
     if arguments.repetitions < 1 or not arguments.min_time > 0:
         raise BenchmarkError("give --repetitions of 1 or more and a --min-time above 0")
     time_limit = TIME_LIMIT_SECONDS if arguments.time_limit is None else arguments.time_limit
@@ -232,8 +252,14 @@ def run_selection(everything: list[Benchmark], arguments: argparse.Namespace) ->
     if arguments.time_limit is not None and not narrows:
         raise BenchmarkError(f"--time-limit needs a filter of at most {MOST_ROWS} rows, and no --repetitions")
     arguments.output.mkdir(parents=True, exist_ok=True)
+    (arguments.output / SUMMARY).unlink(missing_ok=True)
+    if arguments.filter == PARTS:
+        from benchmarks.parts.files import measure
+
+        return measure(chosen, arguments)
     for figure in ("benchmarks.svg", *_FILE_OF_PICTURE.values()):
         (arguments.output / figure).unlink(missing_ok=True)
+    documents = []
     shares, watch = Shares(arguments.build), LoadWatch()
     programs: dict[str, list[dict[str, Any]]] = {}
     failures: list[str] = []
@@ -249,7 +275,9 @@ def run_selection(everything: list[Benchmark], arguments: argparse.Namespace) ->
         if document["benchmarks"]:
             shares.add_to(document["benchmarks"])
             write_json(file, document)
+            documents.append(document)
             programs[program.name] = summarise(document["benchmarks"])
+    has_measured = write_summary(arguments.output, documents)
     if programs:
         report(programs, shares, watch.load(), arguments.output)
     for summary in programs.values():
@@ -257,9 +285,9 @@ def run_selection(everything: list[Benchmark], arguments: argparse.Namespace) ->
             _tell(f"{note} To measure for longer, run:")
             print(longer_command(arguments.filter, time_limit))
     speedups = [row for summary in programs.values() for row in summary if "estimate" in row]
-    if any(1 < row["estimate"].n <= arguments.repetitions for row in speedups):
+    if any(row["launches"] == 1 and row["estimate"].n > 1 for row in speedups):
         _tell("an interval from only one launch may be too narrow, because speed also varies between launches")
-    if "training_round" in programs:
+    if "training_round" in programs and has_measured:
         _write_pictures(stored_pictures(arguments.output), arguments.output)
     # On a small terminal, the notes have scrolled the first table away.
     if narrows:
@@ -267,6 +295,8 @@ def run_selection(everything: list[Benchmark], arguments: argparse.Namespace) ->
             _tell(speedup_sentence(row))
     for failure in failures:
         print(f"bench: failed: {failure}", file=sys.stderr)
+    if not has_measured and not failures:
+        _tell("nothing was measured, because no row of this filter can run here")
     return 1 if failures else 0
 
 

@@ -19,7 +19,7 @@ from benchmarks.table import short_name
 
 Document = dict[str, Any]
 
-_WHOLE_ROUND = re.compile(r"/(round|end_to_end)/")
+_WHOLE_ROUND = re.compile(r"/(round|end_to_end|step_cost)/")
 # The more rows share a serial launch, the further apart in time lie the two repetitions of a pair.
 _ROWS_OF_A_GROUP = 6
 

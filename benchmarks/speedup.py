@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Sequence
+from statistics import median
 from typing import Any
 
 from benchmarks.programs import Benchmark
@@ -14,6 +15,8 @@ from prl.measuring.estimates import ERROR, FEWEST, speedup
 
 # A repetition that took turns with its serial row has the rate of the serial repetition under this key.
 SERIAL_RATE = "serial_rate"
+# Where a row was launched several times, a repetition has the number of its launch under this key.
+LAUNCH = "launch"
 
 _WORKERS = re.compile(r"/(?:workers|threads|cores):(\d+)")
 # A parallel row, and the serial row that does the same work. The first pattern that matches counts.
@@ -27,6 +30,9 @@ _SERIAL_ROWS = (
         r"\1/serial_\2/workers:1\3",
     ),
     (r"([^/]+/round)/\w+/workers:\d+(?:/ranks:\d+)?(.*)", r"\1/serial/workers:1\2"),
+    (r"(a2c/step_cost)/\w+/workers:\d+(.*)", r"\1/serial/workers:1\2"),
+    (r"(team/.*)/\w+", r"\1/serial"),
+    (r"plain_ppo/.*", "plain_ppo/serial/workers:1/plain"),
     (r"tabular/(?:partition|unsynchronised)/.*", "tabular/serial/model"),
     (r"tabular/(?:replay|pool)/.*", "tabular/serial/pool"),
     (r"(tabular/\w*agents|collection/rollouts)/.*", r"\1/serial/workers:1"),
@@ -66,6 +72,21 @@ def rate_of(result: dict[str, Any]) -> float:
     return next((float(result[unit]) for unit in _rate_units(result)), 0.0)
 
 
+def wall_rate(result: dict[str, Any]) -> float:
+    """The first rate of a repetition, by wall time."""
+    converted = dict(result)
+    _use_wall_time(converted)
+    return rate_of(converted)
+
+
+def _speedups_of_launches(own: Sequence[dict[str, Any]], rates: list[float], serial_rates: list[float]) -> list[float]:
+    """The median ratio of each launch. Its repetitions share the launch's luck, so they count as one value."""
+    ratios = defaultdict(list)
+    for repetition, rate, serial_rate in zip(own, rates, serial_rates, strict=False):
+        ratios[repetition.get(LAUNCH, 0)].append(rate / serial_rate)
+    return [median(of_launch) for of_launch in ratios.values()]
+
+
 def _add_speedup(result: dict[str, Any], own: Sequence[dict[str, Any]], serial: Sequence[dict[str, Any]]) -> None:
     """`own` and `serial` are the repetitions of the row and of its serial row."""
     # Rates are compared, because an iteration of the serial tabular rows is shorter than one of the parallel rows.
@@ -76,7 +97,11 @@ def _add_speedup(result: dict[str, Any], own: Sequence[dict[str, Any]], serial: 
     serial_rates = [repetition[units[0]] for repetition in serial]
     if own[0].get(SERIAL_RATE):
         serial_rates = [repetition[SERIAL_RATE] for repetition in own]
-    if min(len(rates), len(serial_rates)) >= FEWEST:
+    of_launches = _speedups_of_launches(own, rates, serial_rates)
+    result["launches"] = len(of_launches)
+    if len(of_launches) > 1:
+        result["estimate"] = speedup(of_launches, [1.0] * len(of_launches), error=ERROR)
+    elif min(len(rates), len(serial_rates)) >= FEWEST:
         result["estimate"] = speedup(rates, serial_rates, error=ERROR)
     else:
         result["estimate"] = speedup([max(rates)], [max(serial_rates)])

@@ -87,8 +87,9 @@ RULES = (
         "two flops a weight and row by multiply-adds from registers, or all weights read once; activations come on top",
         required,
     ),
+    Rule("team/|plain_ppo/|[^/]+/step_cost/", "it is compared with the rows beside it", None),
     Rule(
-        r"(ppo|a2c|vtrace|reinforce|dqn|sac|trpo|ippo|mappo)/update/",
+        r"(?!agreement/|tabular/)[^/]+/update/",
         "flops of forward and backward pass by multiply-adds from registers; targets, loss and optimiser come on top",
         required,
     ),
@@ -163,4 +164,6 @@ def share_of_limit(result: Result, rates: Rates) -> float | None:
     rule = rule_of(short_name(str(result["name"])))
     if rule is None or rule.seconds is None or result.get("error_occurred"):
         return None
-    return rule.seconds(result, rates) / measured_seconds(result)
+    least_seconds = rule.seconds(result, rates)
+    # A row that declares no work has no limit.
+    return least_seconds / measured_seconds(result) if least_seconds > 0 else None

@@ -2,6 +2,7 @@
 //
 //   agreement/update/KIND/members:2          sum of the gradients, Adam's step, everybody has the new parameters
 //   agreement/all_reduce/KIND/members:2…4    the same without the optimiser: everybody has the sum
+//   agreement/all_reduce/KIND/floats:N/members:2    the same for two 64x64 networks, and for the Nature CNN
 //
 // KIND: threads of one learner, forked processes on shared memory, MPI ranks by the suite's messages, or on shared memory as
 // well. For all_reduce also MPI ranks on a ring or by recursive halving and doubling, the MPI library's reduce-scatter and
@@ -36,9 +37,9 @@ namespace {
 using benchmark::IterationCount;
 
 constexpr std::size_t kParameters = 135000;
+constexpr std::size_t kSmallParameters = 9000;
+constexpr std::size_t kCnnParameters = 1690000;
 constexpr int kMembers = 2;
-
-constexpr double kVectorBytes = sizeof(float) * kParameters;
 
 void count_updates(benchmark::State& state, int members = kMembers) {
   set_rate(state, "updates/s", static_cast<double>(state.iterations()));
@@ -48,11 +49,12 @@ void count_updates(benchmark::State& state, int members = kMembers) {
 // In shared memory the cores divide the vectors: all gradients are read and their sum is written; Adam's step has the
 // parameters and two averages in its place. Nobody sums before the last gradient is there, nor goes on before the last
 // part of the parameters is.
-void require_sum(benchmark::State& state, Application application, int members = kMembers) {
+void require_sum(benchmark::State& state, Application application, std::size_t floats, int members = kMembers) {
+  const auto vector_bytes = static_cast<double>(sizeof(float) * floats);
   const int cores = cores_at_work(members);
   const double kept = application == Application::kAdam ? 3.0 : 0.0;
-  const double read_bytes = (members + kept) * kVectorBytes / cores;
-  const double written_bytes = std::max(1.0, kept) * kVectorBytes / cores;
+  const double read_bytes = (members + kept) * vector_bytes / cores;
+  const double written_bytes = std::max(1.0, kept) * vector_bytes / cores;
   require(state, {.read_bytes = read_bytes,
                   .written_bytes = written_bytes,
                   .span_bytes = read_bytes + (kept > 0.0 ? 0.0 : written_bytes),
@@ -62,15 +64,16 @@ void require_sum(benchmark::State& state, Application application, int members =
 
 // By messages 2 S (P - 1) bytes cross between P members that each have S, whatever the topology; receiving is divided
 // among the cores.
-void require_all_reduce(benchmark::State& state, int members) {
+void require_all_reduce(benchmark::State& state, std::size_t floats, int members) {
+  const auto vector_bytes = static_cast<double>(sizeof(float) * floats);
   const int cores = cores_at_work(members);
-  require(state, {.crossing_bytes = 2.0 * kVectorBytes * (members - 1) / cores, .hand_overs = 2.0, .cores = cores});
+  require(state, {.crossing_bytes = 2.0 * vector_bytes * (members - 1) / cores, .hand_overs = 2.0, .cores = cores});
 }
 
 // Parameters and gradients of one learner outside of shared memory.
 struct OwnStorage {
-  explicit OwnStorage(int shards) : parameters(kParameters) {
-    for (int shard = 0; shard < shards; ++shard) gradients.emplace_back(kParameters);
+  OwnStorage(int shards, std::size_t floats) : parameters(floats) {
+    for (int shard = 0; shard < shards; ++shard) gradients.emplace_back(floats);
   }
   LearnerStorage spans() {
     LearnerStorage storage{parameters.span(), {}};
@@ -81,23 +84,23 @@ struct OwnStorage {
   std::vector<AlignedBuffer<float>> gradients;
 };
 
-void with_threads(benchmark::State& state, Application application) {
-  // As many updates a round as PPO's, because the threads are woken once a round.
-  constexpr int kUpdates = 320;
-  OwnStorage storage(kMembers);
-  FlatLearner learner(storage.spans(), application, kUpdates);
+void with_threads(benchmark::State& state, Application application, std::size_t floats) {
+  // As many updates a round as PPO's, because the threads are woken once a round. The CNN's take longer, so fewer do.
+  const int updates = floats > kParameters ? 10 : 320;
+  OwnStorage storage(kMembers, floats);
+  FlatLearner learner(storage.spans(), application, updates);
   ThreadUpdate threads(learner, kMembers, kMembers);
-  while (state.KeepRunningBatch(kUpdates)) threads.run();
+  while (state.KeepRunningBatch(updates)) threads.run();
   count_updates(state);
-  require_sum(state, application);
+  require_sum(state, application, floats);
 }
 
 LearnerStorage storage_of(GradientBoard& board, int member) {
   return {board.parameters(), {board.gradient(member, 0)}};
 }
 
-void with_processes(benchmark::State& state, Application application) {
-  GradientBoard board(kMembers, 1, kParameters);
+void with_processes(benchmark::State& state, Application application, std::size_t floats) {
+  GradientBoard board(kMembers, 1, floats);
   ProcessGroup processes(
       kMembers,
       [&](int member) {
@@ -110,74 +113,80 @@ void with_processes(benchmark::State& state, Application application) {
   SharedGradients agreement(board, 0, [&processes] { processes.check_alive(); });
   while (state.KeepRunning()) agreement.update(learner);
   count_updates(state);
-  require_sum(state, application);
+  require_sum(state, application, floats);
 }
 
-void with_ranks_on_a_board(benchmark::State& state, Application application, IterationCount batch,
+void with_ranks_on_a_board(benchmark::State& state, Application application, std::size_t floats, IterationCount batch,
                            MpiSession& session) {
-  GradientBoard board = make_board_of_ranks(session, kParameters);
+  GradientBoard board = make_board_of_ranks(session, floats);
   FlatLearner learner(storage_of(board, session.rank()), application, 1);
   SharedGradients agreement(board, session.rank(), waiter_on_board(session));
   measure_ranks(state, session, batch, [&](IterationCount iterations) {
     for (IterationCount i = 0; i < iterations; ++i) agreement.update(learner);
   });
   count_updates(state, session.size());
-  require_sum(state, application, session.size());
+  require_sum(state, application, floats, session.size());
 }
 
-using CollectiveFactory = std::function<std::unique_ptr<GradientCollective>(MpiTransport&)>;
+using CollectiveFactory = std::function<std::unique_ptr<GradientCollective>(MpiTransport&, std::size_t floats)>;
 
 CollectiveFactory by_messages(AllReduce kind) {
-  return [kind](MpiTransport& transport) { return make_collective(kind, transport, kParameters); };
+  return [kind](MpiTransport& transport, std::size_t floats) { return make_collective(kind, transport, floats); };
 }
 
-std::unique_ptr<GradientCollective> by_the_library(MpiTransport& transport) {
-  return std::make_unique<MpiLibraryCollective>(transport, kParameters);
+std::unique_ptr<GradientCollective> by_the_library(MpiTransport& transport, std::size_t floats) {
+  return std::make_unique<MpiLibraryCollective>(transport, floats);
 }
 
-void with_ranks(benchmark::State& state, Application application, const CollectiveFactory& collective,
-                IterationCount batch, MpiSession& session) {
-  OwnStorage storage(1);
+void with_ranks(benchmark::State& state, Application application, std::size_t floats,
+                const CollectiveFactory& collective, IterationCount batch, MpiSession& session) {
+  OwnStorage storage(1, floats);
   FlatLearner learner(storage.spans(), application, 1);
   MpiTransport transport(session);
-  TransportGradients agreement(transport, kParameters, 1, collective(transport));
+  TransportGradients agreement(transport, floats, 1, collective(transport, floats));
   measure_ranks(state, session, batch, [&](IterationCount iterations) {
     for (IterationCount i = 0; i < iterations; ++i) agreement.update(learner);
   });
   count_updates(state, session.size());
-  require_all_reduce(state, session.size());
+  require_all_reduce(state, floats, session.size());
 }
 
-void with_mpi_library(benchmark::State& state, IterationCount batch, const MpiSession& session) {
-  OwnStorage storage(1);
+void with_mpi_library(benchmark::State& state, std::size_t floats, IterationCount batch, const MpiSession& session) {
+  OwnStorage storage(1, floats);
   measure_ranks(state, session, batch, [&](IterationCount iterations) {
     for (IterationCount i = 0; i < iterations; ++i) {
-      check_mpi(MPI_Allreduce(storage.gradients[0].data(), storage.parameters.data(), static_cast<int>(kParameters),
+      check_mpi(MPI_Allreduce(storage.gradients[0].data(), storage.parameters.data(), static_cast<int>(floats),
                               MPI_FLOAT, MPI_SUM, session.communicator()),
                 "sum the gradients");
     }
   });
   count_updates(state, session.size());
-  require_all_reduce(state, session.size());
+  require_all_reduce(state, floats, session.size());
 }
 
 constexpr IterationCount kBatch = 32;
 
-std::string with_count(const std::string& name, int members) { return name + "/members:" + std::to_string(members); }
-
-void register_agreement(const std::string& name, Application application, std::optional<MpiSession>& session) {
-  register_local(with_count(name + "/processes", kMembers),
-                 [=](benchmark::State& state) { with_processes(state, application); });
-  register_local(with_count(name + "/threads", kMembers),
-                 [=](benchmark::State& state) { with_threads(state, application); });
-  register_mpi(with_count(name + "/mpi", kMembers), kMembers, 20 * kBatch, [=, &session](benchmark::State& state) {
-    with_ranks(state, application, by_messages(AllReduce::kDirect), kBatch, *session);
-  });
-  register_mpi(with_count(name + "/mpi_shared_memory", kMembers), kMembers, 20 * kBatch,
-               [=, &session](benchmark::State& state) { with_ranks_on_a_board(state, application, kBatch, *session); });
+std::string with_count(const std::string& name, std::size_t floats, int members) {
+  const std::string size = floats == kParameters ? "" : "/floats:" + std::to_string(floats);
+  return name + size + "/members:" + std::to_string(members);
 }
 
-void register_collectives(std::optional<MpiSession>& session) {
+void register_agreement(const std::string& name, Application application, std::size_t floats,
+                        std::optional<MpiSession>& session) {
+  register_local(with_count(name + "/processes", floats, kMembers),
+                 [=](benchmark::State& state) { with_processes(state, application, floats); });
+  register_local(with_count(name + "/threads", floats, kMembers),
+                 [=](benchmark::State& state) { with_threads(state, application, floats); });
+  register_mpi(with_count(name + "/mpi", floats, kMembers), kMembers, 20 * kBatch,
+               [=, &session](benchmark::State& state) {
+                 with_ranks(state, application, floats, by_messages(AllReduce::kDirect), kBatch, *session);
+               });
+  register_mpi(
+      with_count(name + "/mpi_shared_memory", floats, kMembers), kMembers, 20 * kBatch,
+      [=, &session](benchmark::State& state) { with_ranks_on_a_board(state, application, floats, kBatch, *session); });
+}
+
+void register_collectives(std::size_t floats, std::optional<MpiSession>& session) {
   const std::string name = "agreement/all_reduce/";
   const std::pair<const char*, CollectiveFactory> collectives[] = {
       {"mpi", by_messages(AllReduce::kDirect)},
@@ -185,15 +194,16 @@ void register_collectives(std::optional<MpiSession>& session) {
       {"mpi_halving_doubling", by_messages(AllReduce::kHalvingDoubling)},
       {"mpi_library_halves", by_the_library}};
   for (const int members : {kMembers, 2 * kMembers}) {
+    if (members > kMembers && floats != kParameters) continue;
     for (const auto& [kind, collective] : collectives) {
       if (members == kMembers && std::string_view(kind) == "mpi") continue;  // is there already
-      register_mpi(with_count(name + kind, members), members, 20 * kBatch,
-                   [collective = collective, &session](benchmark::State& state) {
-                     with_ranks(state, Application::kCopy, collective, kBatch, *session);
+      register_mpi(with_count(name + kind, floats, members), members, 20 * kBatch,
+                   [collective = collective, floats, &session](benchmark::State& state) {
+                     with_ranks(state, Application::kCopy, floats, collective, kBatch, *session);
                    });
     }
-    register_mpi(with_count(name + "mpi_library", members), members, 20 * kBatch,
-                 [&session](benchmark::State& state) { with_mpi_library(state, kBatch, *session); });
+    register_mpi(with_count(name + "mpi_library", floats, members), members, 20 * kBatch,
+                 [floats, &session](benchmark::State& state) { with_mpi_library(state, floats, kBatch, *session); });
   }
 }
 
@@ -203,8 +213,10 @@ void register_collectives(std::optional<MpiSession>& session) {
 int main(int argc, char** argv) {
   std::optional<prl::MpiSession> session;
   if (prl::launched_by_mpi()) session.emplace();
-  prl::register_agreement("agreement/update", prl::Application::kAdam, session);
-  prl::register_agreement("agreement/all_reduce", prl::Application::kCopy, session);
-  prl::register_collectives(session);
+  prl::register_agreement("agreement/update", prl::Application::kAdam, prl::kParameters, session);
+  for (const std::size_t floats : {prl::kParameters, prl::kSmallParameters, prl::kCnnParameters}) {
+    prl::register_agreement("agreement/all_reduce", prl::Application::kCopy, floats, session);
+    prl::register_collectives(floats, session);
+  }
   return prl::run_benchmarks_of_ranks(argc, argv);
 }

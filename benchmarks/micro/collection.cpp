@@ -3,8 +3,8 @@
 //   collection/weights/new/MODE/workers:2          the learner has written all of them since the last round, as in training
 //   collection/weights/unchanged/MODE/workers:2    it has not, as in benchmarks of an MPI library: caches may keep them
 //
-// MODE: processes, mpi (a message to each rank), mpi_hosts (--broadcast hosts). Not threads: of so short a round oneTBB may
-// give both parts to one of them.
+// MODE: processes, mpi (a message to each rank), mpi_hosts (--broadcast hosts). Threads read the weights in place, as
+// processes do.
 // The time is worker 0's, from the beginning of the round to the other one's answer; the learner's writing is not in it.
 // A worker that reads any other weight than the learner's fails the benchmark.
 //

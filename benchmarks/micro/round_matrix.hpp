@@ -1,4 +1,4 @@
-// What the rows of round_matrix.cpp share with those of costly_rounds.cpp and large_rounds.cpp.
+// What the rows of round_matrix.cpp share with the other rows of training_round.
 #pragma once
 
 #include <benchmark/benchmark.h>
@@ -45,5 +45,8 @@ void register_costly_rounds();
 
 // Registers the rows of large_rounds.cpp.
 void register_large_rounds();
+
+// Registers the rows of step_cost_rounds.cpp.
+void register_step_cost_rounds();
 
 }  // namespace prl

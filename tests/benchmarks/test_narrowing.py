@@ -1,5 +1,7 @@
 """How long a small selection of benchmarks goes on, with scripted launches of two seconds."""
 
+import math
+import random
 import shlex
 from itertools import chain, count, cycle, repeat
 from types import SimpleNamespace
@@ -36,6 +38,13 @@ def measure(monkeypatch):
 def test_a_first_launch_within_a_slow_spell_does_not_decide(measure):
     summary, _ = measure(chain([0.98], repeat(1.34)))
     assert summary[1]["speedup"] == pytest.approx(1.34, rel=0.02)
+
+
+def test_the_interval_covers_the_truth_although_launches_differ(measure):
+    generator = random.Random(1)
+    luck = (1.5 * math.exp(generator.gauss(0, 0.05)) for _ in count())
+    estimates = [measure(luck)[0][1]["estimate"] for _ in range(100)]
+    assert sum(estimate.low <= 1.5 <= estimate.high for estimate in estimates) >= 0.93 * len(estimates)
 
 
 def test_a_steady_machine_ends_early_and_without_a_note(measure):

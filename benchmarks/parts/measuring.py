@@ -1,0 +1,97 @@
+"""Measures the parts in passes. A pass launches every row once, together with the rows that it is compared with.
+
+The rows of one launch alternate at random, and whole rounds take turns with their serial row (serial_turns.py). Rows
+that cannot share a launch, such as those with and without MPI, follow each other within seconds.
+"""
+
+from __future__ import annotations
+
+import time
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from functools import cache
+from itertools import cycle, islice
+from typing import Any
+
+import gymnasium
+
+from benchmarks.parts.rows import PYTHON_ENVIRONMENTS
+from benchmarks.programs import Benchmark, run_launch
+from benchmarks.repetitions import is_measurement, repeated
+from benchmarks.serial_turns import time_in_turns
+from benchmarks.speedup import LAUNCH
+from prl.launcher import BenchmarkError
+
+Document = dict[str, Any]
+
+PASSES = 9
+_REPETITIONS = 3
+# One iteration of these programs' rows takes up to a second.
+_SLOW_PROGRAMS = ("ppo_update", "plain_rounds")
+_TIMEOUT_SECONDS = 600.0
+_BARE_STEPS = 4096
+# A bare loop runs right after the program that it is compared with.
+_PLACE_OF = {"multiply_add": "layer_products", "bare_stepping": "environment_stepping"}
+
+
+@cache
+def _python_environment(name: str) -> tuple[Any, list[Any]]:
+    """An environment that has begun an episode, and random actions for it."""
+    environment = gymnasium.make(name)
+    environment.reset(seed=1)
+    environment.action_space.seed(1)
+    return environment, [environment.action_space.sample() for _ in range(_BARE_STEPS // 4)]
+
+
+def _bare_python_loop(name: str) -> Document:
+    """Times Gymnasium's own loop, and returns the result in Google Benchmark's form."""
+    result: Document = {"name": f"simulator/bare/gym:{name}/real_time", "run_type": "iteration", "time_unit": "s"}
+    try:
+        environment, actions = _python_environment(name)
+    except (gymnasium.error.Error, ImportError) as error:
+        return result | {"error_occurred": True, "error_message": f"not run: {error}", "real_time": 0.0}
+    begin = time.perf_counter()
+    for action in islice(cycle(actions), _BARE_STEPS):
+        _, _, terminated, truncated, _ = environment.step(action)
+        if terminated or truncated:
+            environment.reset()
+    seconds = time.perf_counter() - begin
+    return result | {"iterations": 1, "real_time": seconds, "cpu_time": seconds, "steps/s": _BARE_STEPS / seconds}
+
+
+def _launches(rows: Sequence[Benchmark]) -> list[list[Benchmark]]:
+    groups: defaultdict[tuple[str, str, int], list[Benchmark]] = defaultdict(list)
+    for row in rows:
+        program = row.program.name
+        # Whole rounds start a program for each row themselves.
+        ranks = 0 if program == "training_round" else row.ranks
+        groups[_PLACE_OF.get(program, program), program, ranks].append(row)
+    return [groups[key] for key in sorted(groups)]
+
+
+def _documents(rows: Sequence[Benchmark], min_seconds: float) -> Iterator[Document]:
+    program = rows[0].program.name
+    if program == "training_round":
+        timed = time_in_turns(rows, _REPETITIONS, min_seconds, _TIMEOUT_SECONDS, quiet=True)
+        yield from timed.values()
+        # These have failed in their turns, and their own launch tells why.
+        for row in set(rows) - timed.keys():
+            yield run_launch([row], repeated([row], 1, min_seconds), _TIMEOUT_SECONDS)
+        return
+    repetitions = 1 if program in _SLOW_PROGRAMS else _REPETITIONS
+    yield run_launch(rows, repeated(rows, repetitions, min_seconds), _TIMEOUT_SECONDS)
+    if program == "simulator_stepping":
+        yield {"context": {}, "benchmarks": [_bare_python_loop(name) for name in PYTHON_ENVIRONMENTS]}
+
+
+def add_pass(rows: Sequence[Benchmark], number: int, min_seconds: float, document: Document) -> list[str]:
+    """Adds one launch of every row to the document, and returns what failed."""
+    failures = []
+    for launch in _launches(rows):
+        try:
+            for part in _documents(launch, min_seconds):
+                document["context"] = part["context"] | document["context"]
+                document["benchmarks"] += [row | {LAUNCH: number} for row in part["benchmarks"] if is_measurement(row)]
+        except BenchmarkError as error:
+            failures.append(str(error))
+    return failures

@@ -1,0 +1,207 @@
+"""The page of results. A section has a question, an answer from the samples, and a table or a figure."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from itertools import pairwise, product
+from typing import TypeVar
+
+from benchmarks.parts import figures, rows
+from benchmarks.parts.samples import Samples
+from plots.render.blocks import Block, Heading, Paragraph, Row, Table, figures_table
+from plots.render.formats import NOTHING, hundredths_with_interval, number, percent, rate_text
+from prl.statistics import Estimate
+
+Key = TypeVar("Key")
+
+
+class NotMeasuredError(Exception):
+    """A section lacks the rows that its answer needs."""
+
+
+def _known(estimates: Mapping[Key, Estimate | None]) -> dict[Key, Estimate]:
+    known = {key: estimate for key, estimate in estimates.items() if estimate}
+    if not known:
+        raise NotMeasuredError
+    return known
+
+
+def _listed(items: Iterable[str]) -> str:
+    *first, last = items
+    return f"{', '.join(first)} and {last}" if first else last
+
+
+def _span(ratios: Mapping[Key, Estimate]) -> str:
+    values = [ratio.value for ratio in ratios.values()]
+    return f"{number(min(values), 2)} to {number(max(values), 2)}"
+
+
+def _ratio(estimate: Estimate | None) -> str:
+    return hundredths_with_interval(estimate) if estimate else NOTHING
+
+
+def _scaled(estimate: Estimate | None, factor: float) -> str:
+    return number(estimate.value * factor) if estimate else NOTHING
+
+
+def _table(name: str, title: str, columns: Sequence[str], lines: Iterable[Sequence[str]], texts: int = 1) -> Table:
+    return figures_table(f"parts.{name}", title, columns, [Row(tuple(line)) for line in lines], texts)
+
+
+def _messages(samples: Samples) -> list[Block]:
+    microseconds = {}
+    gigabytes = {}
+    for mode in rows.TRANSPORTS:
+        trips = {size: samples.seconds(rows.message("round_trip", mode, size)) for size in rows.ROUND_TRIP_BYTES}
+        streams = {size: samples.rate(rows.message("stream", mode, size)) for size in rows.STREAM_BYTES}
+        microseconds[mode] = {float(size): trip.scaled(1e6 / 2) for size, trip in _known(trips).items()}
+        gigabytes[mode] = {float(size): rate.scaled(1e-9) for size, rate in _known(streams).items()}
+    latencies = [f"{number(own[min(own)].value, 2)} µs with {mode}" for mode, own in microseconds.items()]
+    peaks = [number(max(rate.value for rate in own.values()), 2) for own in gigabytes.values()]
+    answer = f"The smallest message takes {_listed(latencies)}. At their best sizes, they move {_listed(peaks)} GB/s."
+    return [Paragraph(answer), figures.messages_figure(microseconds, gigabytes)]
+
+
+def _all_reduce(samples: Samples) -> list[Block]:
+    library = {gradient: rows.all_reduce(rows.LIBRARY_ALL_REDUCE, gradient) for gradient in rows.GRADIENTS}
+    speedups = {
+        (kind, gradient): samples.speedup(rows.all_reduce(kind, gradient), library[gradient])
+        for kind, gradient in product(rows.ALL_REDUCES, rows.GRADIENTS)
+    }
+    shared = _known({gradient: speedups["mpi_shared_memory", gradient] for gradient in rows.GRADIENTS})
+    direct = _known({gradient: speedups["mpi", gradient] for gradient in rows.GRADIENTS})
+    answer = f"Ranks sum {_span(shared)} times as fast as `MPI_Allreduce` in shared memory, and {_span(direct)} times"
+    answer += " as fast with prl's default messages."
+    if level := [rows.GRADIENTS[gradient] for gradient, ratio in direct.items() if ratio.low <= 1]:
+        answer += f" The library is not measurably slower than those for {_listed(level)}. With two ranks it is as"
+        answer += " exact too, but with more it promises no order of the sum."
+    columns = [f"{size} ({_scaled(samples.seconds(library[key]), 1e6)} µs)" for key, size in rows.GRADIENTS.items()]
+    lines = [
+        (label, *(_ratio(speedups[kind, gradient]) for gradient in rows.GRADIENTS))
+        for kind, label in rows.ALL_REDUCES.items()
+    ]
+    title = (
+        "Speedup of two workers' all-reduce over `MPI_Allreduce`, whose time is in the heading. A CNN has the last size"
+    )
+    return [Paragraph(answer), _table("all_reduce", title, ("all-reduce", *columns), lines)]
+
+
+def break_even(speedups: Mapping[float, Estimate]) -> float | None:
+    """The cost from which the speedup stays above 1, interpolated on a logarithmic axis, or None if it never does."""
+    costs = sorted(speedups)
+    if speedups[costs[-1]].value <= 1:
+        return None
+    for cheaper, dearer in reversed(list(pairwise(costs))):
+        below = speedups[cheaper].value
+        if below <= 1:
+            fraction = (1 - below) / (speedups[dearer].value - below)
+            return float(cheaper * (dearer / cheaper) ** fraction)
+    return costs[0]
+
+
+def _step_costs(samples: Samples) -> list[Block]:
+    curves = {}
+    clauses = []
+    for mode, label in rows.PARALLEL_MODES.items():
+        own = _known({cost: samples.speedup_in_turns(rows.costly_round(mode, cost)) for cost in rows.STEP_MICROSECONDS})
+        curves[label] = own
+        cost = break_even(own)
+        if cost is None:
+            clauses.append(f"nowhere with {label}")
+        elif cost == min(own):
+            clauses.append(f"below {cost:g} µs with {label}")
+        else:
+            clauses.append(f"at about {number(cost, 1)} µs with {label}")
+    answer = f"As the added cost of a step grows, the speedup passes 1 {_listed(clauses)}."
+    return [Paragraph(answer), figures.step_cost_figure(curves)]
+
+
+def _team(samples: Samples) -> list[Block]:
+    leads = _known({work: samples.speedup(f"{work}/prl", f"{work}/onetbb") for work in rows.TEAM_WORK})
+    answer = f"The team is {_span(leads)} times as fast as oneTBB's `parallel_for`, and both give the serial result."
+    if level := [rows.TEAM_WORK[work] for work, lead in leads.items() if lead.low <= 1]:
+        answer += f" oneTBB is not measurably slower for {_listed(level)}."
+    lines = []
+    for work, label in rows.TEAM_WORK.items():
+        gains = [_ratio(samples.speedup(f"{work}/{threads}", f"{work}/serial")) for threads in ("prl", "onetbb")]
+        lines.append((label, _scaled(samples.seconds(f"{work}/serial"), 1e6), *gains, _ratio(leads.get(work))))
+    columns = ("work", "serial, µs", "the team's speedup", "oneTBB's speedup", "team over oneTBB")
+    return [Paragraph(answer), _table("team", "Two threads on the same work", columns, lines)]
+
+
+def _kernels(samples: Samples) -> list[Block]:
+    updates = {}
+    for preset, size in rows.UPDATES.items():
+        updates[size] = samples.speedup(rows.update(preset, "flat"), rows.update(preset, "autograd"))
+    gains = [f"{number(gain.value, 2)} with {size} networks" for size, gain in _known(updates).items()]
+    ratios = _known(
+        {name: samples.speedup(f"product/{name}/prl", f"product/{name}/libtorch") for name in rows.PRODUCTS}
+    )
+    answer = f"The speedup of PPO's updates over LibTorch's autograd is {_listed(gains)}."
+    answer += f" The matrix products alone have {_span(ratios)} times LibTorch's speed"
+    if peak := samples.rate(rows.PEAK):
+        answer += f", on a core whose peak is {number(peak.value / 1e9)} GFLOP/s"
+    return [Paragraph(f"{answer}."), figures.products_figure(samples)]
+
+
+def _environments(samples: Samples) -> list[Block]:
+    lines = []
+    rates = {}
+    for kind, name, patterns in rows.ENVIRONMENTS:
+        own, bare = (pattern.format(name) for pattern in patterns)
+        rates[name] = samples.rate(own)
+        share = samples.speedup(own, bare)
+        speeds = [rate_text(rate.value, "").strip() if rate else NOTHING for rate in map(samples.rate, (own, bare))]
+        lines.append((name, kind, *speeds, percent(share.value) if share else NOTHING))
+    known = _known(rates)
+    ends = [choose(known, key=lambda name: known[name].value) for choose in (min, max)]
+    slowest, fastest = (f"{rate_text(known[name].value, 'steps/s')} of {name}" for name in ends)
+    answer = f"One core takes from {slowest} to {fastest}. The bare loop of a built-in environment has no rewards or"
+    answer += " resets, and that of a Python environment has Gymnasium's wrappers."
+    columns = ("environment", "kind", "prl, steps/s", "bare loop, steps/s", "prl over the bare loop")
+    return [Paragraph(answer), _table("environments", "Steps under random actions", columns, lines, texts=2)]
+
+
+def _plain_program(samples: Samples) -> list[Block]:
+    lines = []
+    gains = {}
+    for mode, label in ({"serial": "serial"} | rows.PARALLEL_MODES).items():
+        plain = rows.plain_round(mode, "plain")
+        tuned = rows.plain_round(mode, "prl")
+        gains[mode] = samples.speedup(tuned, plain)
+        times = [_scaled(samples.seconds(name), 1e3) for name in (plain, tuned)]
+        lines.append((label, *times, _ratio(gains[mode])))
+    answer = f"prl is {_span(_known(gains))} times as fast as `examples/plain_ppo`, with the same settings."
+    columns = ("mode", "plain, ms", "prl, ms", "prl's speedup")
+    return [
+        Paragraph(answer),
+        _table("plain", "A round of PPO on Pendulum-v1, with one or two workers", columns, lines),
+    ]
+
+
+_SECTIONS: dict[str, Callable[[Samples], list[Block]]] = {
+    "What does a message cost?": _messages,
+    "What does summing gradients cost?": _all_reduce,
+    "From what step cost do workers pay?": _step_costs,
+    "Why a thread team of our own?": _team,
+    "Why kernels of our own?": _kernels,
+    "How fast do environments step?": _environments,
+    "What does the tuned code gain?": _plain_program,
+}
+
+
+def page(samples: Samples) -> list[Block]:
+    context = samples.context
+    origin = (
+        f"These figures were measured at commit {context['commit']} on {context['usable_cores']} cores of "
+        f"{context['cpu']}. `make bench FILTER={rows.FILTER}` measures them on your machine. Rows that are compared "
+        f"took turns. Brackets and bands hold 95 % intervals over each row's launches (n = {samples.launches})."
+    )
+    blocks: list[Block] = [Heading(1, "What the parts cost"), Paragraph(origin)]
+    for question, section in _SECTIONS.items():
+        blocks.append(Heading(2, question))
+        try:
+            blocks += section(samples)
+        except NotMeasuredError:
+            blocks.append(Paragraph("The benchmarks of this question did not run."))
+    return blocks

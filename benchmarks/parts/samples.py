@@ -1,0 +1,56 @@
+"""The figures of a document of parts. Each takes one value from each launch, the median of its repetitions."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Mapping
+from statistics import median
+from typing import Any
+
+from benchmarks.limits.bounds import measured_seconds
+from benchmarks.speedup import LAUNCH, SERIAL_RATE, wall_rate
+from benchmarks.table import short_name
+from prl.measuring.estimates import ERROR, typical
+from prl.statistics import Estimate
+
+Result = dict[str, Any]
+
+
+def _estimate(values: Mapping[int, float]) -> Estimate | None:
+    return typical(list(values.values()), error=ERROR) if values else None
+
+
+class Samples:
+    """A figure is None if one of its rows was not measured."""
+
+    def __init__(self, document: Mapping[str, Any]) -> None:
+        self.context = document["context"]
+        self.launches = len({result[LAUNCH] for result in document["benchmarks"]})
+        self._results: defaultdict[str, list[Result]] = defaultdict(list)
+        for result in document["benchmarks"]:
+            if not result.get("error_occurred"):
+                self._results[short_name(result["name"])].append(result)
+
+    def _by_launch(self, name: str, quantity: Callable[[Result], float]) -> dict[int, float]:
+        values = defaultdict(list)
+        for result in self._results[name]:
+            values[result[LAUNCH]].append(quantity(result))
+        return {launch: median(own) for launch, own in values.items()}
+
+    def seconds(self, name: str) -> Estimate | None:
+        return _estimate(self._by_launch(name, measured_seconds))
+
+    def rate(self, name: str) -> Estimate | None:
+        return _estimate(self._by_launch(name, wall_rate))
+
+    def speedup(self, name: str, baseline: str) -> Estimate | None:
+        """The row's rate over the baseline's, in the same pass."""
+        own = self._by_launch(name, wall_rate)
+        other = self._by_launch(baseline, wall_rate)
+        return _estimate({launch: own[launch] / other[launch] for launch in own if launch in other})
+
+    def speedup_in_turns(self, name: str) -> Estimate | None:
+        """The row's rate over that of the serial repetitions with which it took turns."""
+        if not all(result.get(SERIAL_RATE) for result in self._results[name]):
+            return None
+        return _estimate(self._by_launch(name, lambda result: wall_rate(result) / result[SERIAL_RATE]))

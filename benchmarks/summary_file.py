@@ -1,0 +1,30 @@
+"""Writes one file with a single row for each benchmark that ran, which is what other tools expect.
+
+Google Benchmark's compare.py leaves repetitions out of its summary, and github-action-benchmark would compare every
+repetition with the first.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+from benchmarks.repetitions import fastest
+from experiments.running.freshness import write_json
+
+SUMMARY = "summary.json"
+
+
+def write_summary(folder: Path, documents: Sequence[dict[str, Any]]) -> bool:
+    """Takes each benchmark's fastest repetition, as the tables do. Returns False, and writes nothing, if none ran."""
+    results = fastest(result for document in documents for result in document["benchmarks"])
+    measured = [result for result in results if not result.get("error_occurred")]
+    if not measured:
+        return False
+    rows = []
+    for index, result in enumerate(measured):
+        place = {"family_index": index, "per_family_instance_index": 0, "repetitions": 1, "repetition_index": 0}
+        rows.append(result | place | {"run_name": result["name"]})
+    write_json(folder / SUMMARY, {"context": documents[0].get("context", {}), "benchmarks": rows})
+    return True

@@ -1,0 +1,115 @@
+"""The page of the parts: its figures from scripted samples, its rows in the real programs, and the stored page."""
+
+import json
+import math
+
+import pytest
+from program import PRL, ROOT
+
+from benchmarks import run_all
+from benchmarks.limits.bounds import share_of_limit
+from benchmarks.limits.rates import Rates
+from benchmarks.needed_programs import programs_for
+from benchmarks.parts import files, page, rows
+from benchmarks.parts.samples import Samples
+from benchmarks.programs import rows_of_programs
+from benchmarks.table import short_name
+from plots.records.archive import unpacked
+from plots.render.blocks import Figure, Table
+from plots.render.markdown import render_markdown
+from prl.statistics import Estimate
+
+CONTEXT = {"commit": "abc", "cpu": "a CPU", "usable_cores": "2"}
+
+
+def result(name, launch, seconds):
+    return {"name": f"{name}/real_time", "launch": launch, "real_time": seconds, "time_unit": "s", "x/s": 1 / seconds}
+
+
+def team_samples(lead):
+    """The machine's speed doubles from launch to launch, and one repetition of each launch is disturbed."""
+    results = []
+    for work in rows.TEAM_WORK:
+        for launch in range(7):
+            for threads, seconds in (("serial", 2.0), ("prl", 1.0), ("onetbb", lead)):
+                disturbed = 9 if threads == "prl" else 1
+                results += [
+                    result(f"{work}/{threads}", launch, seconds * slow / 2**launch) for slow in (1, disturbed, 1)
+                ]
+    return Samples({"context": CONTEXT, "benchmarks": results})
+
+
+def test_a_ratio_pairs_launches_and_takes_one_value_from_each():
+    work = next(iter(rows.TEAM_WORK))
+    lead = team_samples(1.25).speedup(f"{work}/prl", f"{work}/onetbb")
+    assert (lead.value, lead.low, lead.high, lead.n) == pytest.approx((1.25, 1.25, 1.25, 7))
+
+
+@pytest.mark.parametrize(("lead", "is_level"), [(1.25, False), (0.9, True)])
+def test_the_page_says_where_the_library_is_as_fast_and_shows_only_what_ran(lead, is_level):
+    blocks = page.page(team_samples(lead))
+    assert ("oneTBB is not measurably slower" in render_markdown(blocks)) == is_level
+    assert [block.id for block in blocks if isinstance(block, Table)] == ["parts.team"]
+    assert not any(isinstance(block, Figure) for block in blocks)
+
+
+@pytest.mark.parametrize(
+    ("speedups", "cost"),
+    [
+        ((0.5, 0.8, 1.2), math.sqrt(1000)),
+        ((1.1, 0.8, 1.2), math.sqrt(1000)),
+        ((1.1, 1.2, 1.3), 1),
+        ((1.1, 1, 0.9), None),
+    ],
+)
+def test_the_break_even_is_the_last_crossing_on_a_logarithmic_axis(speedups, cost):
+    curve = {10.0**power: Estimate(value, value, value, 9) for power, value in enumerate(speedups)}
+    assert page.break_even(curve) == pytest.approx(cost)
+
+
+def test_the_programs_of_the_filter_have_all_its_rows():
+    folder = PRL.parent / "benchmarks"
+    if not (folder / "simulator_stepping").exists():
+        pytest.skip("it is built only with MuJoCo")
+    programs = [path for name in programs_for(rows.FILTER) for path in (folder / name, folder / "limits" / name)]
+    present = {short_name(row.name) for row in rows_of_programs([path for path in programs if path.is_file()])}
+    assert rows.all_names() - present == {f"simulator/bare/gym:{name}" for name in rows.PYTHON_ENVIRONMENTS}
+
+
+def test_the_manual_has_the_page_of_the_stored_samples():
+    (archive,) = ROOT.glob("results/reference/bench-*/parts.tar.xz")
+    with unpacked(archive) as folder:
+        drawn = files.page_files(json.loads((folder / files.SAMPLES).read_text()))
+    assert drawn[files.PAGE] == (ROOT / "docs" / files.PAGE).read_bytes()
+    assert all((ROOT / "docs" / name).is_file() for name in drawn)
+
+
+def bench(folder, program, pattern):
+    arguments = run_all.measuring_parser("bench", folder).parse_args([pattern, "--repetitions=2", "--min-time=0.001"])
+    arguments.build = PRL.parent
+    return run_all.run_selection(rows_of_programs([PRL.parent / "benchmarks" / program]), arguments)
+
+
+def test_the_summary_has_the_fastest_repetition_of_each_row_once(tmp_path):
+    assert bench(tmp_path, "returns", "--filter=/1024") == 0
+    every, summary = (json.loads((tmp_path / name).read_text()) for name in ("returns.json", "summary.json"))
+    fastest = {}
+    for row in every["benchmarks"]:
+        fastest[row["name"]] = min(row["real_time"], fastest.get(row["name"], math.inf))
+    assert [(row["name"], row["real_time"]) for row in summary["benchmarks"]] == list(fastest.items())
+
+
+def test_a_run_that_measured_nothing_says_so_last(tmp_path, capsys, monkeypatch):
+    monkeypatch.setenv("CUDA_VISIBLE_DEVICES", "")
+    (tmp_path / "summary.json").write_text("an earlier run's")
+    device_rows = [row.name for row in rows_of_programs([PRL.parent / "benchmarks/gpu_launches"])]
+    name = next(short_name(name) for name in device_rows if "host" not in name)
+    assert bench(tmp_path, "gpu_launches", f"--filter=^{name}$") == 0
+    assert "nothing was measured" in capsys.readouterr().out.splitlines()[-1]
+    assert not (tmp_path / "summary.json").exists()
+
+
+def test_a_row_that_declares_no_work_has_no_share_of_a_limit():
+    row = result("ppo/update/module:Net", 0, 1.0)
+    assert share_of_limit(row, Rates({})) is None
+    assert share_of_limit(row | {"work_waiting_seconds": 0.25}, Rates({})) == 0.25
