@@ -90,6 +90,7 @@ void with_threads(benchmark::State& state, Application application, std::size_t 
   OwnStorage storage(kMembers, floats);
   FlatLearner learner(storage.spans(), application, updates);
   ThreadUpdate threads(learner, kMembers, kMembers);
+  threads.run();  // Each row first touches its memory untimed, which takes as long as several updates.
   while (state.KeepRunningBatch(updates)) threads.run();
   count_updates(state);
   require_sum(state, application, floats);
@@ -106,11 +107,12 @@ void with_processes(benchmark::State& state, Application application, std::size_
       [&](int member) {
         FlatLearner learner(storage_of(board, member), application, 1);
         SharedGradients agreement(board, member);
-        for (IterationCount i = 0; i < state.max_iterations; ++i) agreement.update(learner);
+        for (IterationCount i = 0; i <= state.max_iterations; ++i) agreement.update(learner);
       },
       [] {});
   FlatLearner learner(storage_of(board, 0), application, 1);
   SharedGradients agreement(board, 0, [&processes] { processes.check_alive(); });
+  agreement.update(learner);
   while (state.KeepRunning()) agreement.update(learner);
   count_updates(state);
   require_sum(state, application, floats);
@@ -121,6 +123,7 @@ void with_ranks_on_a_board(benchmark::State& state, Application application, std
   GradientBoard board = make_board_of_ranks(session, floats);
   FlatLearner learner(storage_of(board, session.rank()), application, 1);
   SharedGradients agreement(board, session.rank(), waiter_on_board(session));
+  agreement.update(learner);
   measure_ranks(state, session, batch, [&](IterationCount iterations) {
     for (IterationCount i = 0; i < iterations; ++i) agreement.update(learner);
   });
@@ -144,6 +147,7 @@ void with_ranks(benchmark::State& state, Application application, std::size_t fl
   FlatLearner learner(storage.spans(), application, 1);
   MpiTransport transport(session);
   TransportGradients agreement(transport, floats, 1, collective(transport, floats));
+  agreement.update(learner);
   measure_ranks(state, session, batch, [&](IterationCount iterations) {
     for (IterationCount i = 0; i < iterations; ++i) agreement.update(learner);
   });
@@ -153,13 +157,15 @@ void with_ranks(benchmark::State& state, Application application, std::size_t fl
 
 void with_mpi_library(benchmark::State& state, std::size_t floats, IterationCount batch, const MpiSession& session) {
   OwnStorage storage(1, floats);
-  measure_ranks(state, session, batch, [&](IterationCount iterations) {
+  const auto sum = [&](IterationCount iterations) {
     for (IterationCount i = 0; i < iterations; ++i) {
       check_mpi(MPI_Allreduce(storage.gradients[0].data(), storage.parameters.data(), static_cast<int>(floats),
                               MPI_FLOAT, MPI_SUM, session.communicator()),
                 "sum the gradients");
     }
-  });
+  };
+  sum(1);
+  measure_ranks(state, session, batch, sum);
   count_updates(state, session.size());
   require_all_reduce(state, floats, session.size());
 }

@@ -78,10 +78,15 @@ def _documents(rows: Sequence[Benchmark], min_seconds: float) -> Iterator[Docume
         for row in set(rows) - timed.keys():
             yield run_launch([row], repeated([row], 1, min_seconds), _TIMEOUT_SECONDS)
         return
+    if program == "simulator_stepping":
+        # An interpreter's first steps are slow, and it stays only while the repetitions of its row follow each other.
+        options = [f"--benchmark_min_time={min_seconds}", f"--benchmark_repetitions={_REPETITIONS + 1}"]
+        document = run_launch(rows, options, _TIMEOUT_SECONDS)
+        steady = [row for row in document["benchmarks"] if row.get("repetition_index") or row.get("error_occurred")]
+        yield document | {"benchmarks": steady + [_bare_python_loop(name) for name in PYTHON_ENVIRONMENTS]}
+        return
     repetitions = 1 if program in _SLOW_PROGRAMS else _REPETITIONS
     yield run_launch(rows, repeated(rows, repetitions, min_seconds), _TIMEOUT_SECONDS)
-    if program == "simulator_stepping":
-        yield {"context": {}, "benchmarks": [_bare_python_loop(name) for name in PYTHON_ENVIRONMENTS]}
 
 
 def add_pass(rows: Sequence[Benchmark], number: int, min_seconds: float, document: Document) -> list[str]:

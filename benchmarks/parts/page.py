@@ -73,7 +73,8 @@ def _all_reduce(samples: Samples) -> list[Block]:
     answer = f"Ranks sum {_span(shared)} times as fast as `MPI_Allreduce` in shared memory, and {_span(direct)} times"
     answer += " as fast with prl's default messages."
     if level := [rows.GRADIENTS[gradient] for gradient, ratio in direct.items() if ratio.low <= 1]:
-        answer += f" The library is not measurably slower than those for {_listed(level)}. With two ranks it is as"
+        sizes = "any of these sizes" if len(level) == len(direct) else _listed(level)
+        answer += f" The library is not measurably slower than those messages for {sizes}. With two ranks it is as"
         answer += " exact too, but with more it promises no order of the sum."
     columns = [f"{size} ({_scaled(samples.seconds(library[key]), 1e6)} µs)" for key, size in rows.GRADIENTS.items()]
     lines = [
@@ -120,7 +121,8 @@ def _team(samples: Samples) -> list[Block]:
     leads = _known({work: samples.speedup(f"{work}/prl", f"{work}/onetbb") for work in rows.TEAM_WORK})
     answer = f"The team is {_span(leads)} times as fast as oneTBB's `parallel_for`, and both give the serial result."
     if level := [rows.TEAM_WORK[work] for work, lead in leads.items() if lead.low <= 1]:
-        answer += f" oneTBB is not measurably slower for {_listed(level)}."
+        works = "any of this work" if len(level) == len(leads) else _listed(level)
+        answer += f" oneTBB is not measurably slower for {works}."
     lines = []
     for work, label in rows.TEAM_WORK.items():
         gains = [_ratio(samples.speedup(f"{work}/{threads}", f"{work}/serial")) for threads in ("prl", "onetbb")]
@@ -197,6 +199,8 @@ def page(samples: Samples) -> list[Block]:
         f"{context['cpu']}. `make bench FILTER={rows.FILTER}` measures them on your machine. Rows that are compared "
         f"took turns. Brackets and bands hold 95 % intervals over each row's launches (n = {samples.launches})."
     )
+    if "steal" in context:
+        origin += f" Other processes took {context['other_load']:.0%} of the cores, and the host {context['steal']:.0%}."
     blocks: list[Block] = [Heading(1, "What the parts cost"), Paragraph(origin)]
     for question, section in _SECTIONS.items():
         blocks.append(Heading(2, question))

@@ -93,10 +93,10 @@ def test_both_figures_are_open_and_algorithms_without_runs_are_named(page):
 
 def test_the_communication_is_that_of_the_rows_own_records(page, stored):
     row = row_of(page(), "communication", "TRPO")
-    for way, mode in (("rollouts", "mpi-2"), ("all-reduce", "processes-2")):
+    for way, mode, directions in (("rollouts", "mpi-2", 1), ("all-reduce", "processes-2", 2)):
         record = stored.records.runs[f"stopwatch.cheetah-{mode}"][1]
         sent = sum(counts["bytes"] for counts in record["communication"].values())
-        expected = sent / record["counts"]["environment_steps"]
+        expected = directions * sent / record["counts"]["environment_steps"]
         assert float(row[f"{way}: bytes per step"]) == pytest.approx(expected, rel=0.005)
 
 
