@@ -37,6 +37,7 @@ def messages_figure(microseconds: Curves, gigabytes_per_second: Curves) -> Figur
         _draw_curves(latency, microseconds)
         latency.set(yscale="log", ylabel="latency, µs")
         plain_ticks(latency.yaxis)
+        latency.set_xticks([1, 100, 10_000, 1_000_000])
         _draw_curves(bandwidth, gigabytes_per_second)
         bandwidth.set(ylabel="bandwidth, GB/s", ylim=(0, None))
         for axes in canvas.panels:
@@ -57,7 +58,7 @@ def step_cost_figure(speedups: Curves) -> Figure:
         axes.set(xlabel="CPU time added to each step, µs (synthetic)", ylabel="speedup of two rollout workers")
         plain_ticks(axes.xaxis)
         canvas.legend()
-        caption = "The rounds are A2C's on CartPole-v1. Longer rounds hide more of a mode's cost."
+        caption = "The rounds are A2C's on CartPole-v1. Other lengths of a round were not measured."
         return canvas.figure(caption, "Each mode's speedup over the cost of a step")
 
 
@@ -71,9 +72,9 @@ def products_figure(samples: Samples) -> Figure:
             if ratio := samples.speedup(f"product/{name}/prl", f"product/{name}/libtorch"):
                 of_library.plot([ratio.low, ratio.high], [place, place], color=GREY)
                 of_library.plot(ratio.value, place, "o", color=SLATE)
-        of_peak.set_yticks(range(len(PRODUCTS)), PRODUCTS)
+        of_peak.set_yticks(range(len(PRODUCTS)), PRODUCTS.values())
         of_peak.invert_yaxis()
-        of_peak.set_xlabel("share of the core's peak")
+        of_peak.set(xlabel="share of the core's peak", xlim=(0, max(1, of_peak.get_xlim()[1])))
         of_peak.xaxis.set_major_formatter(PercentFormatter(1))
         of_library.axvline(1, color=BLACK, linewidth=1)
         of_library.set_xlabel("prl's speed over LibTorch's")

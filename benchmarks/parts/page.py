@@ -19,11 +19,14 @@ class NotMeasuredError(Exception):
     """A section lacks the rows that its answer needs."""
 
 
+def _measured(estimates: Mapping[Key, Estimate | None]) -> dict[Key, Estimate]:
+    return {key: estimate for key, estimate in estimates.items() if estimate}
+
+
 def _known(estimates: Mapping[Key, Estimate | None]) -> dict[Key, Estimate]:
-    known = {key: estimate for key, estimate in estimates.items() if estimate}
-    if not known:
+    if not _measured(estimates):
         raise NotMeasuredError
-    return known
+    return _measured(estimates)
 
 
 def _listed(items: Iterable[str]) -> str:
@@ -34,6 +37,18 @@ def _listed(items: Iterable[str]) -> str:
 def _span(ratios: Mapping[Key, Estimate]) -> str:
     values = [ratio.value for ratio in ratios.values()]
     return f"{number(min(values), 2)} to {number(max(values), 2)}"
+
+
+def _where_no_lead(library: str, leads: Mapping[str, Estimate]) -> str:
+    """Says where the library wins, and where an interval of prl's lead includes 1."""
+    wins = [work for work, lead in leads.items() if lead.high < 1]
+    undecided = [work for work, lead in leads.items() if work not in wins and not lead.low > 1]
+    text = f" {library} is faster for {_listed(wins)}." if wins else ""
+    if len(undecided) == len(leads):
+        text += f" The intervals show no lead over {library} anywhere."
+    elif undecided:
+        text += f" The intervals show no lead over {library} for {_listed(undecided)}."
+    return text
 
 
 def _ratio(estimate: Estimate | None) -> str:
@@ -54,8 +69,11 @@ def _messages(samples: Samples) -> list[Block]:
     for mode in rows.TRANSPORTS:
         trips = {size: samples.seconds(rows.message("round_trip", mode, size)) for size in rows.ROUND_TRIP_BYTES}
         streams = {size: samples.rate(rows.message("stream", mode, size)) for size in rows.STREAM_BYTES}
-        microseconds[mode] = {float(size): trip.scaled(1e6 / 2) for size, trip in _known(trips).items()}
-        gigabytes[mode] = {float(size): rate.scaled(1e-9) for size, rate in _known(streams).items()}
+        if _measured(trips) and _measured(streams):
+            microseconds[mode] = {float(size): trip.scaled(1e6 / 2) for size, trip in _measured(trips).items()}
+            gigabytes[mode] = {float(size): rate.scaled(1e-9) for size, rate in _measured(streams).items()}
+    if not microseconds:
+        raise NotMeasuredError
     latencies = [f"{number(own[min(own)].value, 2)} µs with {mode}" for mode, own in microseconds.items()]
     peaks = [number(max(rate.value for rate in own.values()), 2) for own in gigabytes.values()]
     answer = f"The smallest message takes {_listed(latencies)}. At their best sizes, they move {_listed(peaks)} GB/s."
@@ -69,13 +87,13 @@ def _all_reduce(samples: Samples) -> list[Block]:
         for kind, gradient in product(rows.ALL_REDUCES, rows.GRADIENTS)
     }
     shared = _known({gradient: speedups["mpi_shared_memory", gradient] for gradient in rows.GRADIENTS})
-    direct = _known({gradient: speedups["mpi", gradient] for gradient in rows.GRADIENTS})
+    direct = _known({size: speedups["mpi", gradient] for gradient, size in rows.GRADIENTS.items()})
     answer = f"Ranks sum {_span(shared)} times as fast as `MPI_Allreduce` in shared memory, and {_span(direct)} times"
-    answer += " as fast with prl's default messages."
-    if level := [rows.GRADIENTS[gradient] for gradient, ratio in direct.items() if ratio.low <= 1]:
-        sizes = "any of these sizes" if len(level) == len(direct) else _listed(level)
-        answer += f" The library is not measurably slower than those messages for {sizes}. With two ranks it is as"
-        answer += " exact too, but with more it promises no order of the sum."
+    answer += f" as fast with prl's direct messages.{_where_no_lead('`MPI_Allreduce`', direct)}"
+    limit = (
+        "prl's rows also compute the norm of the sum, for which its messages need a second, tiny collective. They sum "
+        "in a fixed order. MPI promises no order, which matters only with more than two ranks."
+    )
     columns = [f"{size} ({_scaled(samples.seconds(library[key]), 1e6)} µs)" for key, size in rows.GRADIENTS.items()]
     lines = [
         (label, *(_ratio(speedups[kind, gradient]) for gradient in rows.GRADIENTS))
@@ -84,7 +102,7 @@ def _all_reduce(samples: Samples) -> list[Block]:
     title = (
         "Speedup of two workers' all-reduce over `MPI_Allreduce`, whose time is in the heading. A CNN has the last size"
     )
-    return [Paragraph(answer), _table("all_reduce", title, ("all-reduce", *columns), lines)]
+    return [Paragraph(answer), _table("all_reduce", title, ("all-reduce", *columns), lines), Paragraph(limit)]
 
 
 def break_even(speedups: Mapping[float, Estimate]) -> float | None:
@@ -104,7 +122,10 @@ def _step_costs(samples: Samples) -> list[Block]:
     curves = {}
     clauses = []
     for mode, label in rows.PARALLEL_MODES.items():
-        own = _known({cost: samples.speedup_in_turns(rows.costly_round(mode, cost)) for cost in rows.STEP_MICROSECONDS})
+        names = {cost: rows.costly_round(mode, cost) for cost in rows.STEP_MICROSECONDS}
+        own = _measured({cost: samples.speedup_in_turns(name) for cost, name in names.items()})
+        if not own:
+            continue
         curves[label] = own
         cost = break_even(own)
         if cost is None:
@@ -112,21 +133,24 @@ def _step_costs(samples: Samples) -> list[Block]:
         elif cost == min(own):
             clauses.append(f"below {cost:g} µs with {label}")
         else:
-            clauses.append(f"at about {number(cost, 1)} µs with {label}")
+            clauses.append(f"at about {number(cost, 2)} µs with {label}")
+    if not curves:
+        raise NotMeasuredError
     answer = f"As the added cost of a step grows, the speedup passes 1 {_listed(clauses)}."
     return [Paragraph(answer), figures.step_cost_figure(curves)]
 
 
 def _team(samples: Samples) -> list[Block]:
-    leads = _known({work: samples.speedup(f"{work}/prl", f"{work}/onetbb") for work in rows.TEAM_WORK})
-    answer = f"The team is {_span(leads)} times as fast as oneTBB's `parallel_for`, and both give the serial result."
-    if level := [rows.TEAM_WORK[work] for work, lead in leads.items() if lead.low <= 1]:
-        works = "any of this work" if len(level) == len(leads) else _listed(level)
-        answer += f" oneTBB is not measurably slower for {works}."
+    leads = _known({label: samples.speedup(f"{work}/prl", f"{work}/onetbb") for work, label in rows.TEAM_WORK.items()})
+    answer = f"The team is {_span(leads)} times as fast as oneTBB's `parallel_for`"
+    # A row fails if its result is not the serial one.
+    all_exact = not any(name.startswith("team/") for name in samples.failed)
+    answer += ", and both give the serial result." if all_exact else "."
+    answer += _where_no_lead("oneTBB", leads)
     lines = []
     for work, label in rows.TEAM_WORK.items():
         gains = [_ratio(samples.speedup(f"{work}/{threads}", f"{work}/serial")) for threads in ("prl", "onetbb")]
-        lines.append((label, _scaled(samples.seconds(f"{work}/serial"), 1e6), *gains, _ratio(leads.get(work))))
+        lines.append((label, _scaled(samples.seconds(f"{work}/serial"), 1e6), *gains, _ratio(leads.get(label))))
     columns = ("work", "serial, µs", "the team's speedup", "oneTBB's speedup", "team over oneTBB")
     return [Paragraph(answer), _table("team", "Two threads on the same work", columns, lines)]
 
@@ -135,12 +159,12 @@ def _kernels(samples: Samples) -> list[Block]:
     updates = {}
     for preset, size in rows.UPDATES.items():
         updates[size] = samples.speedup(rows.update(preset, "flat"), rows.update(preset, "autograd"))
-    gains = [f"{number(gain.value, 2)} with {size} networks" for size, gain in _known(updates).items()]
+    gains = [f"{number(gain.value, 2)} with {size} networks" for size, gain in _measured(updates).items()]
     ratios = _known(
         {name: samples.speedup(f"product/{name}/prl", f"product/{name}/libtorch") for name in rows.PRODUCTS}
     )
-    answer = f"The speedup of PPO's updates over LibTorch's autograd is {_listed(gains)}."
-    answer += f" The matrix products alone have {_span(ratios)} times LibTorch's speed"
+    answer = f"The speedup of PPO's updates over LibTorch's autograd is {_listed(gains)}. " if gains else ""
+    answer += f"The matrix products alone have {_span(ratios)} times LibTorch's speed"
     if peak := samples.rate(rows.PEAK):
         answer += f", on a core whose peak is {number(peak.value / 1e9)} GFLOP/s"
     return [Paragraph(f"{answer}."), figures.products_figure(samples)]
@@ -197,11 +221,15 @@ def page(samples: Samples) -> list[Block]:
     origin = (
         f"These figures were measured at commit {context['commit']} on {context['usable_cores']} cores of "
         f"{context['cpu']}. `make bench FILTER={rows.FILTER}` measures them on your machine. Rows that are compared "
-        f"took turns. Brackets and bands hold 95 % intervals over each row's launches (n = {samples.launches})."
+        f"took turns, or followed each other within seconds. Brackets and bands hold 95 % intervals over up to "
+        f"{samples.launches} launches."
     )
     if "steal" in context:
-        origin += f" Other processes took {context['other_load']:.0%} of the cores, and the host {context['steal']:.0%}."
+        origin += f" Other processes took {100 * context['other_load']:.0f} % of the cores,"
+        origin += f" and a virtual machine's host {100 * context['steal']:.0f} %."
     blocks: list[Block] = [Heading(1, "What the parts cost"), Paragraph(origin)]
+    if samples.failed:
+        blocks.append(Paragraph(f"**These rows failed:** {_listed(f'`{name}`' for name in sorted(samples.failed))}."))
     for question, section in _SECTIONS.items():
         blocks.append(Heading(2, question))
         try:

@@ -34,8 +34,17 @@ TEAM_WORK = {
 }
 
 UPDATES = {"tuned": "64x64", "sb3": "256x256"}
-_LAYERS = ("ppo_64", "ppo_256", "sac_256", "cnn_first", "cnn_second", "cnn_third", "cnn_dense")
-PRODUCTS = tuple(f"{layer}/{kind}" for layer, kind in product(_LAYERS, ("forward", "weight_gradient")))
+_LAYERS = {
+    "ppo_64": "PPO, 64 units",
+    "ppo_256": "PPO, 256 units",
+    "sac_256": "SAC, 256 units",
+    "cnn_first": "CNN, first layer",
+    "cnn_second": "CNN, second layer",
+    "cnn_third": "CNN, third layer",
+    "cnn_dense": "CNN, dense layer",
+}
+_PASSES = {"forward": "forward", "weight_gradient": "weight gradient"}
+PRODUCTS = {f"{layer}/{kind}": f"{_LAYERS[layer]}: {_PASSES[kind]}" for layer, kind in product(_LAYERS, _PASSES)}
 PEAK = "limit/multiply_add/threads:1"
 
 PYTHON_ENVIRONMENTS = ("CartPole-v1", "LunarLander-v3")

@@ -9,7 +9,7 @@ from typing import Any
 
 from benchmarks.limits.bounds import measured_seconds
 from benchmarks.speedup import LAUNCH, SERIAL_RATE, wall_rate
-from benchmarks.table import short_name
+from benchmarks.table import short_name, was_not_run
 from prl.measuring.estimates import ERROR, typical
 from prl.statistics import Estimate
 
@@ -21,15 +21,20 @@ def _estimate(values: Mapping[int, float]) -> Estimate | None:
 
 
 class Samples:
-    """A figure is None if one of its rows was not measured."""
+    """A figure is None if one of its rows was not measured. Raises ValueError if none was."""
 
     def __init__(self, document: Mapping[str, Any]) -> None:
         self.context = document["context"]
         self.launches = len({result[LAUNCH] for result in document["benchmarks"]})
+        self.failed: set[str] = set()
         self._results: defaultdict[str, list[Result]] = defaultdict(list)
         for result in document["benchmarks"]:
-            if not result.get("error_occurred"):
+            if not result.get("error_occurred") and wall_rate(result) > 0:
                 self._results[short_name(result["name"])].append(result)
+            elif not was_not_run(result):
+                self.failed.add(short_name(result["name"]))
+        if not self._results:
+            raise ValueError("no benchmark has a result")
 
     def _by_launch(self, name: str, quantity: Callable[[Result], float]) -> dict[int, float]:
         values = defaultdict(list)

@@ -26,9 +26,9 @@ def result(name, launch, seconds):
     return {"name": f"{name}/real_time", "launch": launch, "real_time": seconds, "time_unit": "s", "x/s": 1 / seconds}
 
 
-def team_samples(lead):
+def team_samples(lead, further=()):
     """The machine's speed doubles from launch to launch, and one repetition of each launch is disturbed."""
-    results = []
+    results = list(further)
     for work in rows.TEAM_WORK:
         for launch in range(7):
             for threads, seconds in (("serial", 2.0), ("prl", 1.0), ("onetbb", lead)):
@@ -45,10 +45,19 @@ def test_a_ratio_pairs_launches_and_takes_one_value_from_each():
     assert (lead.value, lead.low, lead.high, lead.n) == pytest.approx((1.25, 1.25, 1.25, 7))
 
 
-@pytest.mark.parametrize(("lead", "is_level"), [(1.25, False), (0.9, True)])
-def test_the_page_says_where_the_library_is_as_fast_and_shows_only_what_ran(lead, is_level):
+def test_a_row_that_differs_from_the_serial_result_is_named_and_not_called_exact():
+    work = next(iter(rows.TEAM_WORK))
+    failure = result(f"{work}/prl", 0, 1.0) | {"error_occurred": True, "error_message": "it differs"}
+    sound, failed = (render_markdown(page.page(team_samples(1.25, more))) for more in ([], [failure]))
+    assert "serial result" in sound
+    assert "serial result" not in failed
+    assert f"{work}/prl" in failed
+
+
+@pytest.mark.parametrize(("lead", "library_wins"), [(1.25, False), (0.9, True)])
+def test_the_page_says_where_the_library_wins_and_shows_only_what_ran(lead, library_wins):
     blocks = page.page(team_samples(lead))
-    assert ("oneTBB is not measurably slower" in render_markdown(blocks)) == is_level
+    assert ("oneTBB is faster" in render_markdown(blocks)) == library_wins
     assert [block.id for block in blocks if isinstance(block, Table)] == ["parts.team"]
     assert not any(isinstance(block, Figure) for block in blocks)
 

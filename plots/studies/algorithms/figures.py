@@ -59,6 +59,7 @@ def _draw_names(axes: Axes, trainings: Sequence[Training]) -> None:
     """Writes the names to the right of their points, each with a line to its point of auto."""
     bottom, top = axes.get_ylim()
     line = {"arrowstyle": "-", "color": GREY, "linewidth": 0.6, "relpos": (0, 0.5), "shrinkB": 4}
+    backing = {"facecolor": "white", "edgecolor": "none", "pad": 1}
     for crowd in _crowds(trainings):
         column = crowd[-1].collecting_share + 0.07
         ordered = sorted(crowd, key=_named_speedup)
@@ -66,7 +67,7 @@ def _draw_names(axes: Axes, trainings: Sequence[Training]) -> None:
         for training, height in zip(ordered, spread_places(heights, _NAME_GAP), strict=True):
             point = (training.collecting_share, _named_speedup(training))
             place = (column, bottom + height * (top - bottom))
-            axes.annotate(training.algorithm, point, place, va="center", arrowprops=line, fontsize=9)
+            axes.annotate(training.algorithm, point, place, va="center", arrowprops=line, bbox=backing, fontsize=9)
 
 
 def _draw_speedups(trainings: Sequence[Training], workers: list[int], copies_gain: float | None, wide: bool) -> Figure:
