@@ -3,7 +3,11 @@
     python examples/three_tables.py                      # trains with build/prl, in under five minutes
     python examples/three_tables.py --read FOLDER        # only reads records, such as results/default/records
 
-It needs only Python's own library. Every figure is a median, and the report has the intervals.
+Keep the machine otherwise idle while it trains. To read the stored reference run, first unpack its records:
+
+    tar -C FOLDER -xf results/reference/intel-xeon-avx-512-2-cores/records/ppo.tar.xz
+
+The script needs only Python's own library. Every figure is a median, and the report has the intervals.
 """
 
 from __future__ import annotations
@@ -51,9 +55,14 @@ def train(prl: Path, folder: Path, name: str, seed: int, options: str) -> None:
 
 def read(folder: Path, name: str) -> list[Record]:
     """The records of one configuration, in the order of their seeds."""
-    records = [json.loads(path.read_text(encoding="utf-8")) for path in folder.glob(f"{name}.*.json")]
+    records = []
+    for path in folder.glob(f"{name}.*.json"):
+        try:
+            records.append(json.loads(path.read_text(encoding="utf-8")))
+        except ValueError as error:
+            sys.exit(f"{path} is damaged: {error}")
     if not records:
-        sys.exit(f"{folder} has no records {name}.*.json: give a folder of unpacked records, or omit --read")
+        sys.exit(f"{folder} has no records {name}.*.json; --help says how to unpack the stored ones")
     return sorted(records, key=lambda record: record["configuration"]["seed"])
 
 
@@ -67,7 +76,7 @@ def measure_speed(prl: Path, folder: Path, launches: int) -> None:
     timed = f"{one_round} --step-cost wait:{sleep}us"
     # The modes alternate, so that a slow spell of the machine meets them all.
     for seed in range(1, launches + 1):
-        print(f"timing all modes, launch {seed} of {launches}", file=sys.stderr)
+        print(f"timing all modes, launch {seed} of {launches}; keep the machine idle", file=sys.stderr)
         train(prl, folder, "wait.serial", seed, timed)
         for name, (_, mode, workers, _) in REPORTED_SPEEDUPS.items():
             train(prl, folder, name, seed, f"{timed} --collect {mode} --workers {workers}")
@@ -156,8 +165,8 @@ def main() -> None:
     options = parser.parse_args()
     folder = options.read
     if folder is None:
-        if not options.prl.is_file():
-            parser.error(f"{options.prl} is missing: run `make prl`, or give --prl")
+        if not (options.prl.is_file() and os.access(options.prl, os.X_OK)):
+            parser.error(f"{options.prl} is no program: run `make prl`, or give --prl")
         if min(options.launches, options.seeds) < 1:
             parser.error("give at least one launch and one seed")
         folder = Path(tempfile.mkdtemp(prefix="three-tables-"))

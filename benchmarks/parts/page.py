@@ -198,6 +198,7 @@ def _plain_program(samples: Samples) -> list[Block]:
         times = [_scaled(samples.seconds(name), 1e3) for name in (plain, tuned)]
         lines.append((label, *times, _ratio(gains[mode])))
     answer = f"prl is {_span(_known(gains))} times as fast as `examples/plain_ppo`, with the same settings."
+    answer += " That program learns with autograd and LibTorch's unfused Adam, and acts on one observation at a time."
     columns = ("mode", "plain, ms", "prl, ms", "prl's speedup")
     return [
         Paragraph(answer),

@@ -64,6 +64,8 @@ int main(int argc, char** argv) try {
   CLI11_PARSE(app, argc, argv);
   if (std::isnan(step_milliseconds)) throw std::invalid_argument("--step-ms needs a number");
   if (mode == "serial" && settings.workers > 1) throw std::invalid_argument("several workers need another --mode");
+  const bool is_rank = std::getenv("OMPI_COMM_WORLD_SIZE") != nullptr || std::getenv("PMI_SIZE") != nullptr;
+  if (is_rank && mode != "mpi") throw std::invalid_argument("under mpirun, give --mode mpi");
   settings.step_seconds = step_milliseconds / 1000;
   settings.learns_on_gpu = mode == "gpu";
   settings.after_round = Report{.last_round = settings.rounds};

@@ -61,6 +61,7 @@ Policy::Policy() {
 }
 
 void Policy::load(std::span<const float> weights) {
+  at::init_num_threads();  // Each thread that collects has to take over that limit.
   for (const Tensor& parameter : network_->parameters()) {
     const auto count = static_cast<std::size_t>(parameter.numel());
     std::ranges::copy(weights.first(count), parameter.data_ptr<float>());

@@ -1,5 +1,5 @@
-// A threaded vector environment on oneTBB. All threads read the same weights and write their own parts of the rollout,
-// so nothing is sent and nothing needs a lock. The learner waits once a round, for the slowest thread.
+// A threaded vector environment on oneTBB. Each thread copies the weights, and steps its own environments for a whole
+// round. It writes its own part of the rollout, so nothing needs a lock. The learner waits for the slowest thread.
 #include <tbb/global_control.h>
 #include <tbb/parallel_for_each.h>
 #include <tbb/task_arena.h>

@@ -1,6 +1,8 @@
 """build/plain_ppo learns, its modes agree, and it refuses wrong options. plain_update_test.cpp checks its update."""
 
+import os
 import re
+import subprocess
 
 import pytest
 from program import PRL, ROOT, missing_gpu, run
@@ -27,6 +29,16 @@ def test_all_modes_on_the_cpu_end_with_the_serial_weights(tmp_path):
     assert digest(tmp_path, "--mode processes --workers 3") == serial
     assert digest(tmp_path, "--mode mpi", ranks=3) == serial
     assert digest(tmp_path, "--seed 2") != serial
+
+
+def test_the_threads_mode_has_one_thread_for_each_worker():
+    words = [PLAIN, "--mode", "threads", "--workers", "3", "--step-ms", "0.1"]
+    unlimited = {name: value for name, value in os.environ.items() if not name.endswith("_NUM_THREADS")}
+    with subprocess.Popen(words, stdout=subprocess.PIPE, env=unlimited) as process:
+        process.stdout.readline()
+        threads = len(os.listdir(f"/proc/{process.pid}/task"))
+        process.kill()
+    assert threads <= 3
 
 
 def test_it_learns_to_swing_the_pendulum_up(tmp_path):
