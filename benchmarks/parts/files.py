@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import shutil
 import sys
+import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -59,6 +60,7 @@ def measure(chosen: Sequence[Benchmark], arguments: argparse.Namespace) -> int:
     watch = LoadWatch()
     document: dict[str, Any] = {"context": {}, "benchmarks": []}
     failures = []
+    started = time.monotonic()
     for number in range(passes):
         print(f"bench: pass {number + 1} of {passes} over {len(timed)} benchmarks", flush=True)
         failures += measuring.add_pass(timed, number, arguments.min_time, document)
@@ -66,6 +68,9 @@ def measure(chosen: Sequence[Benchmark], arguments: argparse.Namespace) -> int:
         load = watch.load()
         document["context"] |= {"cpu": cpu, "other_load": load.others, "steal": load.steal}
         write_json(folder / SAMPLES, document)
+        if not arguments.exact_repetitions and measuring.is_out_of_time(number + 1, time.monotonic() - started):
+            print("bench: another pass would end after more than ten minutes")
+            break
     if write_summary(folder, [document]):
         if not shares.why_not:
             shutil.copy(LIMITS_FILE, folder)

@@ -25,6 +25,8 @@ from prl.launcher import BenchmarkError
 Document = dict[str, Any]
 
 PASSES = 9
+_FEWEST_PASSES = 6  # the fewest values whose range is a 95 % interval of their median
+_MOST_SECONDS = 570.0  # leaves time to draw the page
 _REPETITIONS = 3
 # One iteration of these programs' rows takes up to a second.
 _SLOW_PROGRAMS = ("ppo_update", "plain_rounds")
@@ -87,6 +89,11 @@ def _documents(rows: Sequence[Benchmark], min_seconds: float) -> Iterator[Docume
         return
     repetitions = 1 if program in _SLOW_PROGRAMS else _REPETITIONS
     yield run_launch(rows, repeated(rows, repetitions, min_seconds), _TIMEOUT_SECONDS)
+
+
+def is_out_of_time(passes: int, seconds: float) -> bool:
+    """Whether a slow machine should omit the remaining passes."""
+    return _FEWEST_PASSES <= passes < PASSES and seconds * (passes + 1) / passes > _MOST_SECONDS
 
 
 def add_pass(rows: Sequence[Benchmark], number: int, min_seconds: float, document: Document) -> list[str]:

@@ -10,7 +10,7 @@ from benchmarks import run_all
 from benchmarks.limits.bounds import share_of_limit
 from benchmarks.limits.rates import Rates
 from benchmarks.needed_programs import programs_for
-from benchmarks.parts import files, page, rows
+from benchmarks.parts import files, measuring, page, rows
 from benchmarks.parts.samples import Samples
 from benchmarks.programs import rows_of_programs
 from benchmarks.table import short_name
@@ -74,6 +74,12 @@ def test_the_page_says_where_the_library_wins_and_shows_only_what_ran(lead, libr
 def test_the_break_even_is_the_last_crossing_on_a_logarithmic_axis(speedups, cost):
     curve = {10.0**power: Estimate(value, value, value, 9) for power, value in enumerate(speedups)}
     assert page.break_even(curve) == pytest.approx(cost)
+
+
+@pytest.mark.parametrize(("pass_seconds", "passes"), [(50, 9), (69, 8), (200, 6)])
+def test_a_slow_machine_makes_fewer_passes_but_enough_for_an_interval(pass_seconds, passes):
+    ends = (count for count in range(1, 10) if measuring.is_out_of_time(count, count * pass_seconds))
+    assert next(ends, 9) == passes
 
 
 def test_the_programs_of_the_filter_have_all_its_rows():
