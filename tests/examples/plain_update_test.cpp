@@ -106,7 +106,7 @@ TEST_CASE("The plain PPO's update changes the weights as prl's does") {
 }
 
 TEST_CASE("The plain Pendulum steps as prl's does, which is compared with Gymnasium's") {
-  std::mt19937 generator(1);
+  std::mt19937 generator(1);  // NOLINT(bugprone-random-generator-seed): the test must repeat
   ::Pendulum pendulum;
   pendulum.reset(generator);
   for (int t = 0; t < ::Pendulum::kEpisodeSteps; ++t) {
