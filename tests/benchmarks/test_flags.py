@@ -27,6 +27,7 @@ ROWS = {
     "layer_products": "ppo_64",
     "parameter_meetings": "(server|ring)/.*members:2",
     "parameter_server": "merge|messages",
+    "plain_rounds": "serial/workers:1/prl",
     "policy_inference": "sb3/kernel/batch:1$",
     "policy_update": "a2c/update/tuned/flat",
     "ppo_update": "fast/flat/threads:1",
@@ -38,6 +39,7 @@ ROWS = {
     "simulator_stepping": "step/InvertedPendulum",
     "table_agreements": "server_free/threads/workers:2|experience/mpi/workers:2",
     "tabular_updates": "serial/model",
+    "thread_team": "rollouts/steps:5/",
     "training_round": "^(a2c/round/(serial|processes|mpi|mpi_split|mpi_gossip_free)"
     "|q-learning/round/mpi_model_experience)/workers:[12](/[im]|$)",
     "transport": "round_trip/.*/bytes:(1|16)/",
