@@ -75,10 +75,8 @@ def private_folder() -> Iterator[Path]:
     folder = Path(tempfile.gettempdir(), f"prl-hosts-{os.getuid()}")
     folder.mkdir(exist_ok=True)
     subprocess.run(["mount", "-t", "tmpfs", "prl-hosts", str(folder)], check=True)
-    try:
-        yield folder
-    finally:
-        subprocess.run(["umount", "--lazy", str(folder)], check=False)
+    # The mount ends with its namespace. After an earlier unmount, a rank that still starts would write to the real folder.
+    yield folder
 
 
 def as_first_process(work: Callable[[], int]) -> int:
