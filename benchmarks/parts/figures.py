@@ -80,4 +80,5 @@ def products_figure(samples: Samples) -> Figure:
         of_library.set_xlabel("prl's speed over LibTorch's")
         canvas.legend()
         caption = "Each row is a matrix product of one of the learners' layers, on one thread."
+        caption += " Bars and ratios are separate medians, so they can disagree where the two speeds are close."
         return canvas.figure(caption, "The speed of prl's matrix products beside LibTorch's and the core's peak")

@@ -76,7 +76,7 @@ def _documents(rows: Sequence[Benchmark], min_seconds: float) -> Iterator[Docume
     if program == "training_round":
         timed = time_in_turns(rows, _REPETITIONS, min_seconds, _TIMEOUT_SECONDS, quiet=True)
         yield from timed.values()
-        # These have failed in their turns, and their own launch tells why.
+        # A row that has failed in its turns is launched alone, which gives its error.
         for row in set(rows) - timed.keys():
             yield run_launch([row], repeated([row], 1, min_seconds), _TIMEOUT_SECONDS)
         return

@@ -81,7 +81,7 @@ struct Learner::State {
   torch::Device device = torch::kCPU;
   Network network;
   torch::optim::Adam adam{network.parameters(), torch::optim::AdamOptions(kLearningRate).eps(1e-5)};
-  // These four follow the discounted return of each environment, and the moments of all its values so far.
+  // reward_scale() keeps each environment's discounted return here, and the sums for the variance of all returns.
   std::array<double, kEnvironments> discounted_return{};
   double count = 0.0;
   double sum = 0.0;
