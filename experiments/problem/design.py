@@ -38,7 +38,7 @@ from experiments.problem.sizing import (
 from experiments.problem.study_text import Group, Options, words_of
 from prl.advice.phrases import duration
 from prl.advice.problem import Budget
-from prl.modes import BY_NETWORK, FEWEST_LAUNCHES, SYNCHRONOUS, takes_lag_correction
+from prl.modes import BY_NETWORK, FEWEST_LAUNCHES, SYNCHRONOUS, is_tabular, takes_lag_correction
 from prl.options import given
 
 # The rest of the budget is for runs that take longer than guessed.
@@ -196,7 +196,8 @@ class Design:
             timings, launches = self._timings(modes, with_trainings=False)
         groups = [_timing_group(timings, weak, launches) for weak in sorted({mode.weak for mode in timings.modes})]
         if cut := [mode for mode in self._usable(modes) if mode not in timings.modes]:
-            self.left_out.append(f"The budget has no room to time {_named(cut, timings.modes)}.")
+            # Asking the runner loads the environment, so it is unknown whether all of these modes can run.
+            self.left_out.append(f"The budget has no room to try {_named(cut, timings.modes)}.")
             if self._probe.has_uneven_steps and any(mode.asynchronous for mode in timings.modes):
                 steps = self._probe.workload.profile["step_seconds"]
                 self.left_out.append(
@@ -225,6 +226,9 @@ class Design:
     def _obstacle(self, mode: Mode) -> str:
         """Why the mode cannot run here, as far as that is known without loading the problem."""
         options = {"algorithm": self._probe.configuration["algorithm"], **mode.options}
+        # The runner's matrix of modes does not cover tabular algorithms.
+        if is_tabular(options["algorithm"]) and ("agreement" in options or mode.form in (BY_NETWORK, GPU_LEARNER)):
+            return "a table that learns from rollouts has a single learner, on the CPU"
         if reason := self._build.reason_refused(options) or missing_software(options, self._build):
             return reason
         if mode.form == BY_NETWORK and given(words_of(self._probe.options)).keys() & {"--shards", "--learner-threads"}:

@@ -84,14 +84,21 @@ def first_page(records: RecordSet, pages: dict[str, list[Block]]) -> list[Block]
     ]
 
 
-def page_for_terminal(page: list[Block]) -> str:
-    """A page as terminal text: its opening sentences, the tables that are not collapsed, and its notes."""
-    title, *body = relinked((block for block in page if not isinstance(block, Note)), lambda _: False)
-    opening = list(takewhile(lambda block: not isinstance(block, Heading | Table | Figure), body))
-    printed = [title]
-    for block in opening:
+def _as_paragraphs(blocks: Iterable[Block]) -> list[Block]:
+    printed: list[Block] = []
+    for block in blocks:
         printed += map(Paragraph, block.items) if isinstance(block, Bullets) else [block]
+    return printed
+
+
+def page_for_terminal(page: list[Block]) -> str:
+    """A page as terminal text: its opening sentences, its open tables, its notes, and whatever follows those."""
+    end = max((index + 1 for index, block in enumerate(page) if isinstance(block, Note)), default=len(page))
+    title, *body = relinked((block for block in page[:end] if not isinstance(block, Note)), lambda _: False)
+    opening = list(takewhile(lambda block: not isinstance(block, Heading | Table | Figure), body))
+    printed = [title, *_as_paragraphs(opening)]
     printed += [block for block in body[len(opening) :] if isinstance(block, Table | TableCommand | AmongTables)]
     item = textwrap.TextWrapper(WIDTH, initial_indent="- ", subsequent_indent="  ", break_on_hyphens=False)
     notes = "\n".join(item.fill(plain(block.text)) for block in page if isinstance(block, Note))
-    return "\n\n".join(filter(None, [blocks_for_terminal(printed), notes]))
+    closing = blocks_for_terminal(_as_paragraphs(page[end:]))
+    return "\n\n".join(filter(None, [blocks_for_terminal(printed), notes, closing]))

@@ -8,7 +8,7 @@ from experiments.planning.configuration import PLACEHOLDER
 from experiments.problem.modes import MOSTLY
 from experiments.running.stored_steps import TIMING_OPTIONS
 from plots.estimates.to_target import Ranking, ranking_of
-from plots.pages.recommendation import options_of_run, recommendation, train_command
+from plots.pages.recommendation import NO_RIVAL, has_rivals, options_of_run, recommendation, train_command
 from plots.pages.standard.groups import Cell, Group, why_undecided, workload_name
 from plots.pages.standard.notes import listed, titles
 from plots.records import Record
@@ -56,9 +56,7 @@ def preset_sentence(groups: Sequence[Group], study_options: Record) -> str:
     if not names:
         return ""
     sentence = f"The runs used the {'presets' if len(names) > 1 else 'preset'} {listed(names)}"
-    if "preset" in study_options:
-        return f"{sentence}."
-    return f"{sentence}, and `--preset` chooses another."
+    return f"{sentence}." if "preset" in study_options else f"{sentence} (see `--preset`)."
 
 
 def _overruled(groups: Sequence[Group], fastest: Cell, study_options: Record) -> list[Block]:
@@ -93,7 +91,8 @@ def _for_blocking_steps(group: Group, ranking: Ranking) -> str:
     sentences = [
         f"Your steps {'mostly' if share > MOSTLY else 'partly'} wait, so use **{winner.workers} workers**.",
         f"They ran {with_interval(row.speedup)} times as fast as the serial run{cost}, and learned the same weights.",
-        f"That was with {literal(winner.label)}, and no other ranked mode was clearly faster.",
+        f"That was with {literal(winner.label)}.",
+        "No other ranked mode was clearly faster." if has_rivals(ranking) else NO_RIVAL,
     ]
     return " ".join([*sentences, *provisional_sentences(row.speedup.n)])
 

@@ -21,9 +21,17 @@ from prl.modes import with_usual_spelling
 # A checkout has no `prl` on the PATH, and an installed package has no build folder.
 _PROGRAM = "build/prl" if (ROOT / "Makefile").is_file() else "prl"
 _MOST_TIED = 3
+NO_RIVAL = "Only one parallel mode could be ranked."
 
 
-def _with_tied(text: str, labels: Sequence[str]) -> str:
+def has_rivals(ranking: Ranking) -> bool:
+    """Whether several parallel modes were ranked."""
+    return len(ranking.rows.keys() - ranking.excluded.keys() - {ranking.baseline}) > 1
+
+
+def _with_tied(text: str, labels: Sequence[str], ranking: Ranking) -> str:
+    if not labels and not has_rivals(ranking):
+        return f"{text} {NO_RIVAL}"
     if len(labels) > _MOST_TIED + 1:
         labels = [*labels[:_MOST_TIED], f"{len(labels) - _MOST_TIED} more"]
     return f"{text} Tied with it: {'; '.join(labels)}." if labels else f"{text} No other ranked mode is tied with it."
@@ -38,7 +46,7 @@ def recommendation(records: RecordSet, ranking: Ranking, labels: Mapping[str, st
         text = f"{lead}Use **the serial run**, since no ranked mode is clearly faster."
         if ranking.ahead:
             text += " " + ahead_sentence(f"**{labels[ranking.ahead]}**")
-        return _with_tied(text, tied)
+        return _with_tied(text, tied, ranking)
     row = ranking.rows[ranking.winner]
     text = f"{lead}Several modes share the lead, and the simplest is" if tied else f"{lead}The fastest mode is"
     speedup = row.speedup if row.by_speed else row.to_target
@@ -51,7 +59,7 @@ def recommendation(records: RecordSet, ranking: Ranking, labels: Mapping[str, st
         text += ". It has that run's batches but not bitwise its parameters, and is ranked by steps/s"
     if losses := largest_losses(records, row.speedup):
         text += f". Of the ideal speedup, it loses most to {losses}"
-    return " ".join([_with_tied(f"{text}.", tied), *provisional_sentences(speedup.n)])
+    return " ".join([_with_tied(f"{text}.", tied, ranking), *provisional_sentences(speedup.n)])
 
 
 def options_of_run(records: RecordSet, cell: str, without: Sequence[str]) -> Options:

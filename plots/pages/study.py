@@ -160,19 +160,24 @@ def _short_answer(opening: list[Block]) -> list[Block]:
     return [*(advice or (block for block in opening if isinstance(block, Answer))), *warnings]
 
 
-def _printed_summary(top: list[Block], groups: list[Group], answer: str, further: list[Block]) -> list[Block]:
-    """The three tables with as many rows as fit a terminal, and then those of the `further` blocks that fit too."""
+def _printed_summary(
+    top: list[Block], groups: list[Group], answer: str, further: list[Block], short: list[Block]
+) -> list[Block]:
+    """The three tables with as many rows as fit a terminal, the `further` blocks that fit, and the `short` answer."""
+    # A terminal shows the end of the output, so the answer follows even its own warnings.
+    closing = sorted(short, key=lambda block: not isinstance(block, Caveat))
     for rows in range(_MOST_ROWS, _FEWEST_ROWS - 1, -1):
-        printed = [*top, *summary_blocks(groups, answer, rows)]
-        if _lines(printed) <= _PRINTED_LINES - _LINES_FOR_NOTES:
+        tables = summary_blocks(groups, answer, rows)
+        if _lines([*top, *closing, *tables]) <= _PRINTED_LINES - _LINES_FOR_NOTES:
             break
+    printed = [*top, *tables]
     pointer = Note("The page has figures, every row, and the remarks on each.")
     for block in further:
-        if _lines([*printed, block, pointer]) <= _PRINTED_LINES:
+        if _lines([*printed, block, pointer, *closing]) <= _PRINTED_LINES:
             printed.append(block)
         elif isinstance(block, Note):
             pointer = Note("The page has more warnings and notes, and also figures and every row.")
-    return [*printed, pointer]
+    return [*printed, pointer, *closing]
 
 
 def _summarised(groups: list[Group], top: list[Block], section: list[Block]) -> tuple[list[Block], list[Block]]:
@@ -190,9 +195,8 @@ def _summarised(groups: list[Group], top: list[Block], section: list[Block]) -> 
     standard = (f"{groups[0].study}.settings", *(f"{group.study}.{group.name}." for group in groups))
     own_tables = [block for block in section if isinstance(block, Table) and not block.id.startswith(standard)]
     notes = [Note(block.text) for block in rest if isinstance(block, Caveat | Recommendation)]
-    top = [top[0], *short, *top[1:]]
-    shown = [*top, *summary_blocks(groups, answer, _MOST_ROWS), *rest]
-    return shown, _printed_summary(top, groups, answer, [*notes, *without_rows_not_run(own_tables)])
+    shown = [top[0], *short, *top[1:], *summary_blocks(groups, answer, _MOST_ROWS), *rest]
+    return shown, _printed_summary(top, groups, answer, [*notes, *without_rows_not_run(own_tables)], short)
 
 
 def build_page(material: Material, amendments: Amendments, study: Study) -> StudyPage:

@@ -400,3 +400,11 @@ def test_slow_blocking_steps_shorten_only_the_timings_rounds(task_for, monkeypat
         assert len(serial) >= 3
         trainings = [typed(run.arguments) for run in runs if run.cell.group == "learning"]
         assert trainings and not any("--steps-per-round" in options for options in trainings)
+
+
+@pytest.mark.parametrize("algorithm", ["q-learning", "sarsa"])
+def test_the_budget_is_not_blamed_for_modes_that_a_table_cannot_run(task_for, monkeypatch, algorithm):
+    monkeypatch.setitem(CONFIGURATION, "algorithm", algorithm)
+    left_out = task_for("--algorithm", algorithm, "--budget", "60s", "--dry-run").outside.left_out
+    (sentence,) = (text for text in left_out if re.search("Hogwild|all-reduce|gossip|learner threads", text))
+    assert "budget" not in sentence

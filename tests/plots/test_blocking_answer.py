@@ -1,10 +1,12 @@
 """The answer for an environment whose own steps wait, from modelled records of a machine with two cores."""
 
 import json
+from dataclasses import replace
 
 import pytest
 from model_study import study_and_records
 
+from plots.pages import recommendation
 from plots.pages.problem_answer import problem_answer
 from plots.pages.standard.groups import groups_of
 from plots.records import load_records
@@ -56,3 +58,13 @@ def test_workers_that_also_learn_need_cores_and_other_weights_are_not_called_the
     group = group_of(tmp_path, 0.95, digest="other", agreement="all-reduce")
     assert group.known["mine.g-many"].oversubscribed
     assert "same weights" not in problem_answer([group], {})[0].text
+
+
+@pytest.mark.parametrize("share", [0.95, 0])
+def test_a_winner_is_compared_with_other_modes_only_if_some_were_ranked(tmp_path, share):
+    group = group_of(tmp_path, share)
+    loser = "mine.g-few" if share else "mine.g-many"
+    alone = replace(group, cells=[cell for cell in group.cells if cell.name != loser])
+    assert recommendation.NO_RIVAL in problem_answer([alone], {})[0].text
+    # With steps that compute, the 16 workers are timed but fail a check.
+    assert (recommendation.NO_RIVAL in problem_answer([group], {})[0].text) == (share == 0)

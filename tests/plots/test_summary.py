@@ -77,10 +77,12 @@ def test_the_answer_for_a_problem_names_its_preset_with_or_without_a_winner(page
         for run in runs.values():
             run.update(turns={}, parameters_digest="same")
             run["configuration"] |= {"preset": "unusual", "schedule": "lock-step"}
+    records.plan["studies"]["mine"]["left_out"] = ["A planted remark."]
     page = page_of(records)
-    for blocks in (page.printed, page.shown):
-        assert "unusual" in page_for_terminal(blocks[: blocks.index(tables_of(blocks)[0])])
-    assert ("prl train" in page_for_terminal(page.printed)) == (seeds == 3)
+    assert "unusual" in page_for_terminal(page.shown[: page.shown.index(tables_of(page.shown)[0])])
+    printed = page_for_terminal(page.printed)
+    assert printed.index(NAMES[-1]) < printed.index("planted") < printed.index("unusual")
+    assert ("prl train" in printed.splitlines()[-1]) == (seeds == 3)
 
 
 def test_a_table_that_was_not_measured_is_one_line_and_a_users_study_gets_no_other_rows(page_of):
