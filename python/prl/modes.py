@@ -172,7 +172,9 @@ def with_usual_names(text: str) -> str:
     names["mpi", BY_NETWORK] = "MPI with learner threads"  # only prl advise tries it
     for (place, form), name in names.items():
         stored = rf"\b(\d+) {PLACES[place]}?, {form.workers}(?![\w-])"  # also "1 thread"
-        text = re.sub(stored, rf"{name} (\1 workers)", text)
+        # After "learner threads", a bare count would be read as theirs.
+        counted = "rollout workers, 2 learners" if (place, form) == ("threads", BY_NETWORK) else "workers"
+        text = re.sub(stored, rf"{name} (\1 {counted})", text)
     return with_usual_spelling(text.replace("(1 workers)", "(1 worker)"))
 
 

@@ -59,7 +59,7 @@ def test_the_fastest_mode_is_named_with_its_command(
     said = capsys.readouterr().out
     assert said.startswith(f"modes: {len(modes.modes([2, 4]))} modes, 3 launches each; a line follows every launch\n")
     assert "the fastest: threads (4 workers), 4.00 [4.00, 4.00] times the serial code" in said
-    assert "as fast, as far as these launches show: learner threads (4 workers); pipelined threads (4 workers); asynchronous threads (4 workers)" in said
+    assert "as fast, as far as these launches show: learner threads (4 rollout workers, 2 learners); pipelined threads (4 workers); asynchronous threads (4 workers)" in said
     assert "build/prl train --step-cost wait:1ms --collect threads --workers 4\n" in said
     assert "not run: MPI (4 workers): there is no such thing (exit status 1)" in said
     document: dict[str, Any] = json.loads((build / "out" / "modes.json").read_text())

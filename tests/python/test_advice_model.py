@@ -103,3 +103,15 @@ def test_the_users_text_stays_text_on_the_page():
 def test_the_errors_that_predictions_are_shown_with_are_those_of_the_kept_samples():
     samples = read_json(ROOT / "tests/support/advice_predictions.json")
     assert published_errors() == errors_by_kind(samples["workloads"]) != {}
+
+
+def test_learner_threads_do_not_lead_the_race_where_learning_takes_no_time():
+    work = workload(10.0, 0.001, cpu_share=0.0)
+    first = contenders(work, [one for one in candidates(work, 2) if one.exact])[:6]
+    assert Candidate("threads", 16) in first
+    assert all(one.learners == 1 for one in first)
+
+
+def test_a_name_counts_rollout_workers_and_learner_threads_apart():
+    name = Candidate("threads", 16, learners=2, by_network=True).name
+    assert "16" in name and "2" in name

@@ -10,7 +10,7 @@ from dataclasses import asdict
 from prl.advice import checks, soonest
 from prl.advice import workload as workloads
 from prl.advice.candidates import SERIAL, Candidate, candidates, with_lag_correction
-from prl.advice.model import Machine, published_errors, speedup
+from prl.advice.model import Machine, has_idle_learners, published_errors, speedup
 from prl.advice.problem import Budget, OutOfTime
 from prl.advice.question import Question as Question
 from prl.advice.question import estimate, named
@@ -56,6 +56,8 @@ def _scaling(question: Question, workload: Workload, machine: Machine, failed: C
     if workload.has_module and machine.hosts > 1 and not counts:
         counts = sorted({mode.workers for mode in candidates(workload, machine.cores * machine.hosts)} - {1})
     for one in candidates(workload, machine.cores, counts, "--shards" in question.problem.names()):
+        if has_idle_learners(workload, one, machine):
+            continue
         gain = speedup(workload, one, machine)
         if one.exact and one not in failed and gain > best.get(one.workers, (0.0, one))[0]:
             best[one.workers] = gain, one

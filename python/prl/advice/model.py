@@ -12,7 +12,7 @@ constants are orders of magnitude from `make limits`. The model only chooses wha
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from prl.advice.candidates import Candidate
@@ -29,6 +29,7 @@ _SOFTWARE_SECONDS = {"serial": 0.6e-6, "threads": 0.6e-6, "processes": 1.1e-6, "
 _WAKING_SECONDS = 20e-6
 _NETWORK_SECONDS = 50e-6
 _SWITCHING_SHARE = 0.05  # the share of CPU time lost when workers share cores
+_NEGLIGIBLE_SHARE = 0.02  # of a round; a race cannot show the gain from dividing so little
 
 
 @dataclass(frozen=True)
@@ -94,6 +95,12 @@ def round_seconds(workload: Workload, one: Candidate, machine: Machine) -> float
 
 def speedup(workload: Workload, one: Candidate, machine: Machine) -> float:
     return workload.seconds / round_seconds(workload, one, machine)
+
+
+def has_idle_learners(workload: Workload, one: Candidate, machine: Machine) -> bool:
+    """Whether the mode has learner threads, although learning is too small a part of its round to gain from them."""
+    seconds = round_seconds(workload, replace(one, learners=1, by_network=False), machine)
+    return one.learners > 1 and workload.learn_seconds < _NEGLIGIBLE_SHARE * seconds
 
 
 def published_errors() -> Record:

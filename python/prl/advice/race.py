@@ -9,7 +9,7 @@ from functools import partial
 from itertools import accumulate, zip_longest
 
 from prl.advice.candidates import SERIAL, Candidate
-from prl.advice.model import Machine, round_seconds, speedup
+from prl.advice.model import Machine, has_idle_learners, round_seconds, speedup
 from prl.advice.problem import Budget, Problem
 from prl.advice.workload import SERIAL_SHARE, Workload, launch_seconds
 from prl.errors import Error
@@ -177,13 +177,14 @@ def _first_of_each(modes: Sequence[Candidate], key: Callable[[Candidate], object
 def contenders(workload: Workload, modes: Sequence[Candidate]) -> list[Candidate]:
     """The modes in racing order. The model can misjudge the learner, workers or place, so the first differ in each."""
     ranked, machine = by_promise(workload, [one for one in modes if one != SERIAL]), Machine(workload.cores)
-    near = [one for one in ranked if speedup(workload, one, machine) > 0.6 * speedup(workload, ranked[0], machine)]
+    useful = [one for one in ranked if not has_idle_learners(workload, one, machine)]
+    near = [one for one in useful if speedup(workload, one, machine) > 0.6 * speedup(workload, useful[0], machine)]
     kinds = _first_of_each(near, lambda one: (one.form, one.learners, one.by_network))
     counts = _first_of_each(near, lambda one: one.workers)[1:]
     elsewhere = [one for one in near if one.place not in ("serial", near[0].place)]
     places = _first_of_each(elsewhere, lambda one: (one.form, one.learners, one.by_network))
     in_turns = (one for turn in zip_longest(counts, places, kinds[2:]) for one in turn if one)
-    return list(dict.fromkeys([*kinds[:2], *in_turns, *ranked]))
+    return list(dict.fromkeys([*kinds[:2], *in_turns, *useful, *ranked]))
 
 
 def survivors(race: Race, running: Sequence[Candidate], passes: int) -> list[Candidate]:
