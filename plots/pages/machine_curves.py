@@ -20,6 +20,7 @@ _NOT_WORK = ("seed", "solved_return")
 class Machine:
     name: str
     records: RecordSet
+    folder: str = ""  # its name in CSV files and in paths, by which programs select it
 
     def settings(self, cell: str) -> dict[str, Any]:
         """The recorded settings of a configuration's first run, without those that leave the work unchanged."""

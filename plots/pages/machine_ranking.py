@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import re
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
 from experiments.planning.quick import HEADLINE_GROUP, STOPWATCH_STUDY
@@ -22,6 +24,12 @@ THIS_RUN = "this run"
 STORED_STOPWATCH = Path(__file__).resolve().parents[2] / "results" / "reference" / STOPWATCH_STUDY
 _COLUMNS = ("machine", "cores", "serial seconds", "best seconds", "speedup", "digest", "best mode", "commit")
 _HASH_LETTERS = 8
+
+
+def cpu_name(records: RecordSet) -> str:
+    """The CPU with its instruction set, since virtual machines give several generations the same name."""
+    cpu = re.sub(r"\((R|TM)\)| Processor\b", "", records.plan["machine"]["cpu"])
+    return ", ".join(filter(None, [cpu, records.plan["build"].get("instruction_set")]))
 
 
 def headline_of(records: RecordSet) -> Group | None:
@@ -57,7 +65,11 @@ def _row(name: str, group: Group) -> Row:
     return Row(cells, strong=name == THIS_RUN)
 
 
-def ranking_table(headlines: Iterable[tuple[str, Group]]) -> Table:
+def ranking_table(headlines: Iterable[tuple[str, Group]], labels: Mapping[str, str] | None = None) -> Table:
+    """The CSV file has the headlines' own names. The page shows a name's label, or else the CPU."""
+    shown = {THIS_RUN: THIS_RUN, **(labels or {})}
     ranked = sorted(headlines, key=lambda entry: seconds_of(ranked_rows(entry[1])[0]))
     title = f"{literal(ranked[0][1].title)} on each machine. Equal digests mean bitwise the same serial weights"
-    return Table("headline", title, _COLUMNS, tuple(_row(*entry) for entry in ranked), frozenset({1, 2, 3, 4}))
+    data = Table("headline", title, _COLUMNS, tuple(_row(*entry) for entry in ranked), frozenset({1, 2, 3, 4}))
+    rows = tuple(_row(shown.get(name, cpu_name(group.records)), group) for name, group in ranked)
+    return replace(data, rows=rows, data=data)

@@ -16,7 +16,7 @@ from plots.estimates.export import estimates_document
 from plots.pages.chosen import chosen_studies, page_for_terminal, study_names
 from plots.pages.grid import grid_caveats, grid_of, grid_table, grids_figure, unlike_rounds
 from plots.pages.machine_curves import Machine, Workload, folder_names, workloads_of
-from plots.pages.machine_ranking import STORED_STOPWATCH, headline_of, ranking_table, stored_headlines
+from plots.pages.machine_ranking import cpu_name, headline_of, ranking_table
 from plots.pages.machines_figure import machines_figure
 from plots.pages.screen import QUICK_WIDTH
 from plots.pages.stale import stale_text
@@ -39,15 +39,27 @@ _PAGE = "machines"
 _TITLE = "Scaling on several machines"
 
 
+def _named_machines(by_folder: dict[str, RecordSet]) -> list[Machine]:
+    """Names each run by its CPU, and adds its folder where several runs have that CPU."""
+    cpus = [cpu_name(records) for records in by_folder.values()]
+    if len(set(cpus)) == 1 and not any(map(headline_of, by_folder.values())):
+        # These are runs of a study on one kind of machine, so its name would only widen every row.
+        return [Machine(folder, records, folder) for folder, records in by_folder.items()]
+    return [
+        Machine(cpu if cpus.count(cpu) == 1 else f"{cpu} ({folder})", records, folder)
+        for cpu, (folder, records) in zip(cpus, by_folder.items(), strict=True)
+    ]
+
+
 def _machines_table(machines: Sequence[Machine]) -> Table:
     rows = []
     for machine in machines:
         records = machine.records
         hardware = (records.plan["machine"]["cpu"], records.usable_cores)
         build = (records.plan["build"].get(key, NOTHING) for key in ("instruction_set", "commit"))
-        rows.append(Row(tuple(map(literal, (machine.name, *hardware, *build, records.profile["name"])))))
+        rows.append(Row(tuple(map(literal, (machine.folder, *hardware, *build, records.profile["name"])))))
     columns = ("machine", "CPU", "cores", "instruction set", "commit", "profile")
-    return Table("machines", "The machines, named after their result folders", columns, tuple(rows), frozenset({2}))
+    return Table("machines", "The result folders and their machines", columns, tuple(rows), frozenset({2}))
 
 
 def _speedup_table(workload: Workload) -> Table:
@@ -71,7 +83,7 @@ def _speedup_table(workload: Workload) -> Table:
         fields: dict[str, object] = {
             "configuration": plain(cells[0]),
             "workers": point.workers,
-            "machine": machine.name,
+            "machine": machine.folder,
         }
         for name in ("throughput", "speedup", "efficiency"):
             fields |= estimate_fields(name, getattr(point, name))
@@ -106,11 +118,11 @@ def _grid_blocks(machines: Sequence[Machine]) -> list[Block]:
         return []
     grids = {machine.name: grid for machine in machines if (grid := grid_of(machine.records))}
     blocks: list[Block] = [grids_figure(_PAGE, grids)]
-    records = {machine.name: machine.records for machine in machines}
+    by_name = {machine.name: machine for machine in machines}
     for name, grid in grids.items():
         title = f"Speedup over the serial run on {name}, with {grid.workers} workers"
-        blocks.append(grid_table(grid, f"grid.{name}", literal(title)))
-        for caveats in grid_caveats(grid, records[name]):
+        blocks.append(grid_table(grid, f"grid.{by_name[name].folder}", literal(title)))
+        for caveats in grid_caveats(grid, by_name[name].records):
             blocks.append(replace(caveats, title=f"{caveats.title} on {literal(name)}"))
     return blocks
 
@@ -120,17 +132,10 @@ def _headline_blocks(machines: Sequence[Machine]) -> list[Block]:
     if not headlines:
         return []
     lacking = [machine for machine in machines if machine.name not in headlines]
-    notes = [f"The run {machine.name} has no timing of the training that is ranked here." for machine in lacking]
-    unranked_cpus = {machine.records.plan["machine"]["cpu"] for machine in lacking}
-    unranked_cpus -= {group.records.plan["machine"]["cpu"] for group in headlines.values()}
-    rows = list(headlines.items())
-    if unranked_cpus:
-        for cpu, stored in stored_headlines([STORED_STOPWATCH], ours=rows[0][1]):
-            if cpu in unranked_cpus:
-                rows.append((cpu, stored))
-                notes.append(f"The row '{cpu}' is another run, from results/reference/{STOPWATCH_STUDY}.")
+    notes = [f"The run on {machine.name} did not time the training that is ranked here." for machine in lacking]
+    rows = [(machine.folder, headlines[machine.name]) for machine in machines if machine.name in headlines]
     paragraphs = [Paragraph(literal(" ".join(notes)))] if notes else []
-    return [*paragraphs, ranking_table(rows)]
+    return [*paragraphs, ranking_table(rows, {machine.folder: machine.name for machine in machines})]
 
 
 def _terminal_text(page: list[Block]) -> str:
@@ -178,20 +183,21 @@ def _estimates(records: RecordSet) -> dict[str, Any]:
 def write_comparison(folders: Sequence[Path], output: Path, only: Sequence[str], latex: bool) -> str:
     """Writes the page, and returns its text for a terminal. Raises ValueError if the folders share no workload."""
     with ExitStack() as archives:
-        machines = []
+        by_folder: dict[str, RecordSet] = {}
         failures: list[Block] = []
         for name, folder in zip(folder_names(folders), folders, strict=True):
             files = archives.enter_context(unpacked(records_in(folder)))
-            machines.append(Machine(name, FinalRecords(**vars(load_records(files, read_lazily)))))
-            if is_quick(machines[-1].records.plan) and not (check := check_digests(files)).passed:
+            by_folder[name] = FinalRecords(**vars(load_records(files, read_lazily)))
+            if is_quick(by_folder[name].plan) and not (check := check_digests(files)).passed:
                 failures.append(Paragraph(f"**{literal(name)}: {check.verdict}**"))
+        machines = _named_machines(by_folder)
         known = [name for machine in machines for name in study_names(machine.records.plan)]
         studies = chosen_studies(only, known)
         workloads = workloads_of(machines, studies)
         headline = _headline_blocks(machines) if not studies or STOPWATCH_STUDY in studies else []
         blocks = _page(machines, workloads, headline)
         blocks[1:1] = failures
-        documents = {machine.name: _estimates(machine.records) for machine in machines}
+        documents = {machine.folder: _estimates(machine.records) for machine in machines}
     warning = " ".join(_warnings(machines, workloads))
     pages = footnoted_page_files(_PAGE, _TITLE, blocks)
     write_files(output, pages | figure_and_table_files(_PAGE, blocks, latex, warning))

@@ -11,8 +11,9 @@ from program import ROOT
 
 from plots import report
 from plots.estimates.measured import Measured
-from plots.pages import quick
-from plots.pages.machine_ranking import headline_of, stored_headlines
+from plots.pages import machines, quick
+from plots.pages.machine_curves import Machine
+from plots.pages.machine_ranking import headline_of, ranking_table, stored_headlines
 from plots.pages.screen import headline_text
 from plots.pages.standard import whole_runs
 from plots.pages.stopwatch import timed_trainings
@@ -105,11 +106,28 @@ def test_the_comparison_of_machines_begins_with_the_fastest_headline(records, tm
     assert row["digest"] == runs[0]["parameters_digest"][:8]
 
 
-@pytest.mark.parametrize("others", [[], [STOPWATCH]])
-def test_a_cpu_without_a_headline_is_ranked_once_by_the_stored_one_on_one_screen(tmp_path, capsys, others):
-    folders = [RUN, ROOT / "results/machines/amd-epyc-avx2-2-cores.tar.xz", *others]
-    assert report.main([*map(str, folders), "--output", str(tmp_path)]) == 0
+def test_a_run_without_a_headline_does_not_borrow_one(records):
+    lacking = replace(load_records(STOPWATCH), runs={})
+    note, table = machines._headline_blocks([Machine("timed", records), Machine("lacking", lacking)])
+    assert len(table.rows) == 1 and "lacking" in note.text
+
+
+def test_runs_of_one_cpu_name_stay_distinguishable(records):
+    runs = {}
+    for folder, instructions in (("first", "AVX2"), ("second", "AVX-512"), ("third", "AVX-512")):
+        machine = records.plan["machine"] | {"cpu": "AMD EPYC"}
+        plan = records.plan | {"machine": machine, "build": {"instruction_set": instructions}}
+        runs[folder] = replace(records, plan=plan)
+    table = ranking_table([("AMD EPYC", headline_of(runs[folder])) for folder in ("first", "second")])
+    assert len({row.cells[0] for row in table.rows}) == 2
+    names = {machine.name for machine in machines._named_machines(runs)}
+    assert len(names) == 3 and all("AMD EPYC" in name for name in names)
+
+
+def test_machines_are_ranked_under_their_cpus_on_one_screen(tmp_path, capsys):
+    assert report.main([str(RUN), str(STOPWATCH), "--output", str(tmp_path)]) == 0
     stored, _ = csv.DictReader((tmp_path / "tables/machines/headline.csv").read_text().splitlines())
     assert load_records(STOPWATCH).plan["build"]["commit"].startswith(stored["commit"])
     *screen, _paths = capsys.readouterr().out.splitlines()[-24:]
     assert max(map(len, screen)) <= 80 and any(stored["digest"] in line for line in screen)
+    assert any("EPYC" in line for line in screen) and any("Xeon" in line for line in screen)
