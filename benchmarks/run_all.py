@@ -270,9 +270,12 @@ def run_selection(everything: list[Benchmark], arguments: argparse.Namespace) ->
         file = arguments.output / f"{program.name}.json"
         file.unlink(missing_ok=True)  # an earlier build's would stay where every launch fails
         launch = partial(run_program, group, arguments.repetitions, arguments.min_time, quiet=narrows)
+        program_watch = LoadWatch()
         document, failed = launch_until_narrow(launch, partial(write_json, file), time_limit) if narrows else launch()
         failures += failed
         if document["benchmarks"]:
+            load = program_watch.load()
+            document.setdefault("context", {}).update(other_load=load.others, steal=load.steal)
             shares.add_to(document["benchmarks"])
             write_json(file, document)
             documents.append(document)

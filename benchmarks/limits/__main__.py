@@ -101,7 +101,8 @@ def main() -> int:
         earlier = earlier_limits(arguments.output, machine) if len(chosen) < len(everything) else None
         kept = earlier or Limits(machine, {}, False, {})
         busy = load.busy or kept.busy
-        Limits(machine, {**kept.provenance, **provenance}, busy, {**kept.samples, **samples}).write(arguments.output)
+        limits = Limits(machine, {**kept.provenance, **provenance}, busy, {**kept.samples, **samples}, load.steal)
+        limits.write(arguments.output)
         print(f"\n{table(samples)}\n\nlimits: {load.text()}\nlimits: written to {arguments.output}")
     for failure in failures:
         print(f"limits: failed: {failure}", file=sys.stderr)

@@ -39,6 +39,7 @@ class Limits:
     provenance: Mapping[str, Mapping[str, str]]
     busy: bool
     samples: Mapping[str, Sample]
+    steal: float | None = None  # during the latest measurement
 
     def write(self, path: Path) -> None:
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -81,7 +82,7 @@ def read_limits(path: Path, machine: Mapping[str, Any]) -> Limits:
     try:
         data = read_json(path, KIND)
         samples = {name: Sample(**sample) for name, sample in data["samples"].items()}
-        limits = Limits(data["machine"], data["provenance"], data["busy"], samples)
+        limits = Limits(data["machine"], data["provenance"], data["busy"], samples, data.get("steal"))
         measured = machine_text(limits.machine)
     except (RecordError, KeyError, TypeError, AttributeError) as error:
         raise BenchmarkError(f"{path} can't be read ({error}): {_HOW}") from error

@@ -205,6 +205,7 @@ class Execution:
         seconds = time.monotonic() - begin
         if time.monotonic() >= self.deadline and not self._taken:
             self.first_pass_was_cut = True
+        seen["steal"] = round(watch.load().steal, 3)
         if seconds >= _LOAD_AT_LEAST_SECONDS and not any(launch.failure for launch in launches):
             seen["other_load"] = round(watch.load().lost, 3)
             self._warn_if_busy(seen["other_load"], progress)
@@ -336,10 +337,12 @@ class Execution:
         for run in runs[1:]:
             command += [THEN, *self._arguments(run)]
         estimate = sum(run.estimate_seconds for run in runs) or 1.0
+        watch = LoadWatch(os.sched_getaffinity(0))
         with Child(command, self._allowed_seconds(*runs)) as child:
             status = child.finish(lambda: progress.running([f"{runs[0].title} and {len(runs) - 1} more ({child.seconds:.0f} s)"]))
+            seen = {"steal": round(watch.load().steal, 3)}
             for run in runs:
-                reason = child.reason() if status and not (self.running / run.record).exists() else self._accept(run, None)
+                reason = child.reason() if status and not (self.running / run.record).exists() else self._accept(run, seen)
                 self._note(run, reason, child.seconds * run.estimate_seconds / estimate, 1.0, progress)
 
     def _run_alone(self, run: Run, progress: Progress) -> None:
@@ -350,13 +353,13 @@ class Execution:
         def tick() -> None:
             progress.running([f"{run.title} ({time.monotonic() - begin:.0f} s)"])
 
+        watch = LoadWatch(os.sched_getaffinity(0))
         if warm := getattr(run.cell, "warm", ""):
             try:
                 self._warm[warm].turn(command, self._arguments(run), self._allowed_seconds(run), run.cell.name, tick)
             except BenchmarkError as error:
                 reason = str(error)
         else:
-            watch = LoadWatch(os.sched_getaffinity(0))
             with Child(command, self._allowed_seconds(run)) as child:
                 reason = child.reason() if child.finish(tick) else ""
                 seen["wall_seconds"] = child.seconds
@@ -365,6 +368,7 @@ class Execution:
             if not (reason or run.hosts or may_leave_processes) and seen["wall_seconds"] >= _LOAD_AT_LEAST_SECONDS:
                 seen["other_load"] = round(watch.load().lost, 3)
                 self._warn_if_busy(seen["other_load"], progress)
+        seen["steal"] = round(watch.load().steal, 3)
         if before.round_trip_seconds:
             seen["cores"] = self._cores.document(before, self._cores.look(), 0)
         self._note(run, reason or self._accept(run, seen), time.monotonic() - begin, 1.0, progress)
@@ -426,7 +430,7 @@ class Execution:
         if run.hosts and len(record.get("hosts", run.hosts)) != len(run.hosts):
             return f"its ranks were to span {len(run.hosts)} hosts, but ran on {len(record['hosts'])}"
         if seen and run.record_kind == COMMAND:
-            del seen["wall_seconds"]  # The record's own leaves out the measuring program.
+            seen.pop("wall_seconds", None)  # The record's own leaves out the measuring program.
         if seen:
             append_fields(written, seen)
         final = self.records / run.record

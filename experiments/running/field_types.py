@@ -31,7 +31,7 @@ _BUILD = _fields(texts="commit source_digest", libraries={})
 _MACHINE = _fields("usable_cores physical_cores real_cores memory_bytes?", "cpu")
 _LINK = _fields("bits_per_second delay_seconds one_way_seconds")
 _ANY_KIND = _fields(
-    "wall_seconds started_at other_load",
+    "wall_seconds started_at other_load steal",
     "sitting",
     provenance=_BUILD,
     machine=_MACHINE,
