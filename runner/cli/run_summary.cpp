@@ -126,7 +126,7 @@ void print_summary(const RunConfiguration& configuration, const TrainingResult& 
   const RoundSeconds sum = result.sum();
   const auto steps = static_cast<double>(result.warmup_steps + result.environment_steps);
   const std::string workers = c.auto_workers ? "auto" : std::to_string(c.workers);
-  fmt::print("{} {} {} W={}: {} rounds of {} {}\n", c.algorithm(), c.environment, name_of(c.collect), workers,
+  fmt::print("{} {} {} workers={}: {} rounds of {} {}\n", c.algorithm(), c.environment, name_of(c.collect), workers,
              result.counted_rounds(), c.episodes_per_round() > 0 ? c.episodes_per_round() : c.steps_per_round,
              c.episodes_per_round() > 0 ? "episodes" : "steps");
   fmt::print("  preset      {}: {}\n", c.preset, network_text(c.network));

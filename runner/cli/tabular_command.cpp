@@ -27,7 +27,7 @@ constexpr double kSecondsBetweenLines = 5.0;
 
 void print_setting(const TabularConfiguration& c, const TabularResult& result) {
   const std::string agreement = c.agreement == TableAgreement::kNone ? "" : " --agreement " + name_of(c.agreement);
-  fmt::print("{} {} {} W={}{}: {} updates\n", name_of(c.setting.rule), c.environment, name_of(c.collect), c.workers,
+  fmt::print("{} {} {} workers={}{}: {} updates\n", name_of(c.setting.rule), c.environment, name_of(c.collect), c.workers,
              agreement, result.updates);
   std::string source = "samples of the " + name_of(c.experience);
   if (c.experience == Experience::kAgents) source = fmt::format("{} agent{}", c.agents, c.agents == 1 ? "" : "s");

@@ -59,7 +59,7 @@ void add_run_options(CLI::App& command, TrainOptions& o) {
       "is the whole observation, or none [auto]");
   add_network_options(command, c.module);
   add_value(command, "--preset", c.preset, "NAME",
-            "hyperparameters and network (see prl list) [ppo: d4, whose actor and critic share layers]");
+            "hyperparameters and network (see prl list) [ppo: d4, the settings of a report that prl reproduces]");
   add_value(command, "--steps", o.steps, kWhole, "environment steps, in whole rounds [100000]");
   add_value(
       command, "--rounds", o.rounds, kWhole,
