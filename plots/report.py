@@ -16,12 +16,13 @@ import sys
 import textwrap
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from experiments.planning.comparison import Declaration
 from experiments.planning.own_functions import permitting
 from experiments.planning.quick import GRID_STUDY, is_in_grid, is_quick
-from experiments.planning.study import load_study
+from experiments.planning.study import Study, load_study
 from experiments.running.digest_check import check_digests
 from experiments.running.freshness import write_json
 from plots.verdicts.amendments import Amendments, amendments_of
@@ -40,6 +41,7 @@ from plots.pages.run import failed_check_blocks, run_page
 from plots.pages.screen import QUICK_WIDTH, answers_text, screen_text
 from plots.pages.stale import stale_blocks, stale_text
 from plots.pages.stopwatch import timed_trainings, with_stopwatch_link
+from plots.pages.stored import with_stored_answer
 from plots.pages.study import StudyPage, build_page, commands_table
 from plots.pages.unequal_cores import unequal_cores_note
 from plots.render.blocks import Block, Figure, FilesOnly, Paragraph, Table
@@ -47,10 +49,12 @@ from plots.render.data import table_csv
 from plots.figures.drawing import figure_options
 from plots.render.files import Files, figure_and_table_files, footnoted_page_files, page_files, write_files
 from plots.render.formats import NOTHING
+from plots.render.processes import results_of_jobs
 from plots.render.terminal import WIDTH, blocks_for_terminal, render_table
 from plots.render.text import literal, plain
 from plots.figures.user_style import read_style
 from plots.pages.report_options import parse_options
+from plots.studies import StoredStudy
 from plots.verdicts.export import verdict_data
 from prl.records import void_timings
 
@@ -99,12 +103,15 @@ def _grid_files(material: Material, output: Path, latex: bool) -> Files:
     return _files(material, "grid", GRID_TITLE, blocks, latex) if blocks else {}
 
 
-def _study_files(material: Material, pages: dict[str, StudyPage], latex: bool) -> Files:
+def _study_files(material: Material, pages: dict[str, StudyPage], output: Path, latex: bool) -> Files:
     files: Files = {}
     void = void_timings(material.records.plan["machine"])
-    for study in material.studies:
+    for study in (study for study in material.studies if study.name in pages):
         path = f"studies/{study.name}"
-        files |= page_files(path, study.title, _with_warning(material, pages[study.name].shown))
+        shown = pages[study.name].shown
+        if not isinstance(study, StoredStudy):
+            shown = with_stored_answer(shown, study.name, output / "studies")
+        files |= page_files(path, study.title, _with_warning(material, shown))
         files |= figure_and_table_files(path, pages[study.name].exported, latex, void)
         files[f"tables/{study.name}/commands.csv"] = table_csv(commands_table(material, study))
     return files
@@ -127,16 +134,33 @@ def _study_text(material: Material, name: str, page: StudyPage) -> str:
     return page_for_terminal(page.printed)
 
 
+def _drawn_study(
+    material: Material, amendments: Amendments, study: Study, output: Path, latex: bool
+) -> tuple[Files, dict[str, Figure], str]:
+    """The study's files, its figures by name, and its text for a terminal, in a form that can leave a process."""
+    page = build_page(material, amendments, study)
+    figures = {}
+    for block in page.exported:
+        if isinstance(block, Figure):
+            figures[block.name] = replace(block, wide=partial(bytes, block.wide())) if block.wide else block
+    return _study_files(material, {study.name: page}, output, latex), figures, _study_text(material, study.name, page)
+
+
 def _write_all(
     material: Material, output: Path, with_claims: bool, print_only: list[str], print_claims: bool, latex: bool
 ) -> str:
     amendments = amendments_of(material)
-    pages = {study.name: build_page(material, amendments, study) for study in material.studies}
-    figures = {block.name: block for page in pages.values() for block in page.exported if isinstance(block, Figure)}
+    # This page computes all estimates, which the processes below then inherit.
+    files = _files(material, "run", TITLE, run_page(material), latex)
+    jobs = [partial(_drawn_study, material, amendments, study, output, latex) for study in material.studies]
+    figures: dict[str, Figure] = {}
+    study_texts = {}
+    for study, (study_files, study_figures, text) in zip(material.studies, results_of_jobs(jobs), strict=True):
+        files |= study_files
+        figures |= study_figures
+        study_texts[study.name] = text
     overview = with_stopwatch_link(overview_blocks(material, amendments, figures), output)
     overview[2:2] = stale_blocks(material.records)
-    files = _files(material, "run", TITLE, run_page(material), latex)
-    files |= _study_files(material, pages, latex)
     files |= _amendment_files(material, amendments)
     files |= _files(material, "report", TITLE, overview, latex)
     files |= _grid_files(material, output, latex)
@@ -154,7 +178,7 @@ def _write_all(
     stale = textwrap.fill(stale_text(material.records), WIDTH)
     if with_claims and not print_only and not print_claims:
         return screen_text(material, [_printed(material, [stale], output, ["report"])])
-    texts = [_study_text(material, name, pages[name]) for name in print_only] or [terminal_text(material, with_claims)]
+    texts = [study_texts[name] for name in print_only] or [terminal_text(material, with_claims)]
     if not print_only:
         texts.insert(0, answers_text(material, with_claims))
     if GRID_STUDY in print_only and any(map(is_in_grid, material.records.runs)):
@@ -181,7 +205,7 @@ def _write_chosen(material: Material, output: Path, print_only: list[str], latex
         return page in written or (output / "studies" / f"{page}.html").resolve().is_file()
 
     pages = {name: replace(page, shown=relinked(page.shown, exists)) for name, page in pages.items()}
-    write_files(output, _study_files(material, pages, latex))
+    write_files(output, _study_files(material, pages, output, latex))
     texts = [page_for_terminal(page.printed) for name, page in pages.items() if not print_only or name in print_only]
     if grid and (not print_only or GRID_STUDY in print_only):
         texts.append(blocks_for_terminal(screen_blocks(records)))

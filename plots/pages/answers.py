@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 
-from plots.estimates.measured import FAILED_CHECK
 from plots.pages.standard.notes import listed
 from plots.render.blocks import Row, Table
 from plots.render.formats import whole
@@ -36,26 +35,53 @@ def tally_table(claims: Iterable[Judged], amendments: Amendments) -> Table:
     return Table("tally", "How the documents' claims fared", columns, tuple(rows), frozenset({1, 2, 3, 4}))
 
 
+def decidable_claims(material: Material) -> list[Judged]:
+    """The stated claims whose verdict other data could have changed."""
+    decidable = []
+    for claim in stated_claims(material.claims):
+        is_argued = material.experiments[claim.id].parameters.get("cannot_hold")
+        if not is_argued and claim.verdict.kind not in (Kind.NOT_COMPARABLE, Kind.NOT_JUDGED, Kind.NOT_RUN):
+            decidable.append(claim)
+    return decidable
+
+
+def _counts_text(claims: Iterable[Judged]) -> str:
+    counts = Counter(claim.verdict.kind for claim in claims)
+    return listed([f"{counts[kind]} {kind.value}" for kind in Kind if counts[kind]])
+
+
 def tally_text(material: Material) -> str:
-    """Counts the verdicts, and the claims that these records tested under frozen criteria."""
+    """Counts the verdicts that measurements decide, and those of them that were tested under frozen criteria."""
     stated = stated_claims(material.claims)
-    counts = Counter(claim.verdict.kind for claim in stated)
-    verdicts = listed([f"{counts[kind]} {kind.value}" for kind in Kind if counts[kind]])
-    tested = sum(claim.id in material.tested for claim in stated)
-    freshness = f"This run tested {tested} of them on new data, under criteria that were frozen beforehand."
-    if not tested:
-        freshness = "None is a test on new data, because today's criteria were not frozen for this run."
-    return f"**Verdicts on the documents' {len(stated)} claims:** {verdicts}. {freshness}"
+    decidable = decidable_claims(material)
+    sentences = [f"**Measurements could decide {len(decidable)} of the documents' {len(stated)} claims.**"]
+    if decidable:
+        sentences.append(f"The verdicts are {_counts_text(decidable)}.")
+    if others := [claim for claim in stated if claim not in decidable]:
+        sentences.append(f"The others are {_counts_text(others).replace('refuted', 'refuted by argument')}.")
+    if tested := sum(claim.id in material.tested for claim in decidable):
+        sentences.append(f"We amended criteria after early runs, froze them, and tested {tested} claims on new seeds.")
+    else:
+        sentences.append("None is a test on new data, because today's criteria were not frozen for this run.")
+    return " ".join(sentences)
+
+
+def amended_counts(claims: Iterable[Judged], amendments: Amendments) -> tuple[int, int]:
+    """How many claims have amendments, and how many get another verdict on these records without one of them."""
+    amended = [amendments[claim.id] for claim in stated_claims(claims) if claim.id in amendments]
+    return len(amended), sum(any(entry.changes_verdict for entry in entries) for entries in amended)
 
 
 def amended_link(claims: Iterable[Judged], amendments: Amendments) -> Link:
-    amended = sum(claim.id in amendments for claim in stated_claims(claims))
-    return Link(f"The criteria of {amended} claims were amended after data had been seen.", "amendments")
+    amended, changed = amended_counts(claims, amendments)
+    text = f"The criteria of {amended} claims were amended. For {changed}, an earlier one would give another verdict."
+    return Link(text, "amendments")
 
 
 def failed_check_warnings(material: Material) -> list[str]:
-    if any(estimate.faults for estimate in material.estimates):
-        return [f"**Some estimates failed a check.** They are marked '{FAILED_CHECK}' and decide nothing."]
+    if failed := sum(bool(estimate.faults) for estimate in material.estimates):
+        text = f"{whole(failed)} of {whole(len(material.estimates))} estimates failed a check, and decide nothing."
+        return [Link(text, "run", "Failed checks")]
     return []
 
 

@@ -195,7 +195,7 @@ def _draw_grids(name: str, grids: dict[str, Grid], wide: bool) -> Figure:
             axes.set_title(task, fontsize=9.5, loc="right")
             # The estimates set the scale, because the interval of two or three pairs can be a hundred times as wide.
             axes.set(xlim=(0, 1.25 * max([1.0, *(speedup.value for speedup in speedups)])))
-            axes.set_xlabel("speedup at native cost")
+            axes.set_xlabel("speedup, without added delays")
             label_rows(axes, [_MODES[mode] for mode in modes])
         for index, ((machine, grid), (colour, marker)) in enumerate(zip(grids.items(), looks, strict=False)):
             axes.plot([], [], marker, color=colour, label=legend_label(f"{machine}, {grid.workers} workers"))

@@ -14,7 +14,7 @@ from plots.estimates.to_target import Ranking, ranking_of
 from plots.pages.grid import BASIC_MODES, Grid, controls_table, grid_caveats, grid_of, grid_table, grids_figure
 from plots.pages.grid_losses import grid_loss_blocks
 from plots.pages.grid_speeds import speed_blocks
-from plots.pages.grid_summary import communication_table, convergence_table, short_answer
+from plots.pages.grid_summary import communication_table, convergence_table, short_answer, steps_tables
 from plots.pages.not_run import without_empty_rows
 from plots.pages.scaling_curve import curve_answer
 from plots.pages.standard.table_data import data_table, estimate_fields
@@ -62,6 +62,7 @@ def answer_blocks(records: RecordSet, brief: bool = False) -> list[Block]:
         *(block for block in speed_blocks(grid, records) if not (brief and isinstance(block, Details))),
         Heading(2, "Convergence"),
         convergence_table(grid, records),
+        *steps_tables(grid, records),
         STOPWATCH,
         Heading(2, "Communication"),
         communication_table(grid, records, BASIC_MODES if brief else grid.modes),

@@ -25,6 +25,7 @@ from prl.losses import CAUSE_NAMES, LOSS_NAMES, largest_cause
 
 _Cells = dict[tuple[str, str], Cell]  # by task and mode
 
+LOSSES_TITLE = "Why the speedups are below the ideal"
 _REMAINDER = (
     "Slower work is the ideal speedup minus the measured speedup and the other overheads. Its interval is "
     "estimated separately, from each pair of runs, and is widened where necessary to include the value shown."
@@ -101,7 +102,7 @@ def grid_loss_figure(grid: Grid, records: RecordSet) -> Figure | None:
         return None
     cores = "1 core" if records.usable_cores == 1 else f"{records.usable_cores} cores"
     pairs = min(bar["speedup"].n for bars in panels.values() for bar in bars.values())
-    basis = f"{grid.workers} workers on {cores}, at native cost"
+    basis = f"{grid.workers} workers on {cores}, without added delays"
     setting = (
         f"There are at least {pairs} timings for each bar. "
         "The percentage is the share of the serial run's time that goes to collecting experience."
@@ -118,7 +119,7 @@ def grid_loss_blocks(grid: Grid, records: RecordSet) -> list[Block]:
     cells = _cells(grid, records)
     largest = _table("losses", "The largest overhead of each task and mode", cells, losses.LARGEST_COLUMNS)
     return [
-        Heading(2, "Why the speedups are below the ideal"),
+        Heading(2, LOSSES_TITLE),
         figure,
         Paragraph(losses.METHOD),
         Details("The largest overheads", (largest,)),

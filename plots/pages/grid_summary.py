@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable
 from statistics import median
 
 from experiments.criteria.quantities import QUANTITIES
 from plots.estimates.measured import Measured
+from plots.estimates.to_target import stored_steps
 from plots.pages.grid import NOT_RUN, Grid
 from plots.pages.standard.notes import listed
 from plots.records import Record, RecordSet
 from plots.render.blocks import Answer, Row, Table, figures_table
-from plots.render.formats import NOTHING, percent, whole
+from plots.render.formats import NOTHING, censored, percent, whole
 from plots.render.text import literal
 from prl.modes import BY_NETWORK, FIVE_MODES, MODES
 
@@ -54,8 +56,32 @@ def convergence_table(grid: Grid, records: RecordSet) -> Table:
     for outcome, modes in modes_of_runs.items():
         runs = NOTHING if outcome == NOT_RUN else whole(len(modes))
         rows.append(Row(("; ".join(dict.fromkeys(modes)), outcome, runs), measured=outcome != NOT_RUN))
-    title = "Convergence: whether a mode learns the same as the serial run; steps to a target were not measured"
+    title = "Convergence: whether a mode learns the same as the serial run"
     return Table("final_parameters", title, ("modes", "final parameters", "runs"), tuple(rows), frozenset({2}))
+
+
+def _stored_steps_cell(records: RecordSet, cell: str) -> str:
+    stored = stored_steps(records, cell)
+    if not stored.get("steps"):
+        return NOTHING
+    steps = median(count or math.inf for count in stored["steps"])
+    return f"{censored(steps, stored['most_steps'])} ({len(stored['steps'])})"
+
+
+def steps_tables(grid: Grid, records: RecordSet) -> list[Table]:
+    """The steps to each task's target, if the plan stores any. The timed runs are too short to reach it."""
+    serial_cells = [serial.subject for serial in grid.serial_speeds.values()]
+    targets = [stored_steps(records, cell).get("target") for cell in serial_cells]
+    if all(target is None for target in targets):
+        return []
+    rows = [Row(("target return", *(NOTHING if target is None else f"{target:g}" for target in targets)))]
+    rows.append(Row(("serial", *(_stored_steps_cell(records, cell) for cell in serial_cells))))
+    for mode, by_task in grid.speedups.items():
+        cells = [by_task[task].subject if task in by_task else "" for task in grid.serial_speeds]
+        if set(_outcomes(grid, records, mode)) != {_SAME_AS["serial"]}:
+            rows.append(Row((grid.name(mode), *(_stored_steps_cell(records, cell) for cell in cells))))
+    title = "Median steps to a target in stored trainings, which this run did not repeat; in parentheses the seeds"
+    return [figures_table("stored_steps", title, ("mode", *map(literal, grid.serial_speeds)), rows)]
 
 
 def _runs_with_traffic(records: RecordSet, speedup: Measured) -> list[Record]:

@@ -75,7 +75,7 @@ def document_blocks(tables: Sequence[Answered], figures: Mapping[str, Figure]) -
         blocks.append(Heading(3, f"{answered.heading}, reported and measured"))
         if answered.finding:
             blocks.append(Paragraph(answered.finding))
-        blocks.append(answered.with_fit(table))
+        blocks.append(table)
         if limits := f"{answered.limit} {sentence}".strip():
             blocks.append(Paragraph(limits))
         blocks += answered.notes

@@ -12,7 +12,7 @@ from plots.pages import stopwatch
 from plots.pages.answers import amended_link, failed_check_warnings, opening, stated_claims, tally_table, tally_text
 from plots.pages.grid_answer import GRID_TITLE, answer_blocks
 from plots.pages.headline import answered_tables, brief, document_blocks, three_answers
-from plots.pages.verdict_table import reason_cell, verdict_cell
+from plots.pages.verdict_table import figure_and_reason, verdict_cell
 from plots.render.blocks import Block, Bullets, Figure, FilesOnly, Heading, Paragraph, Row, Table
 from plots.render.text import Link, literal
 from plots.verdicts.amendments import Amendments
@@ -39,7 +39,7 @@ def _claim_row(material: Material, amendments: Amendments | None, claim: Judged)
         marks = {"†": experiment.depends_on_machine, "‡": amended and claim.id not in material.tested}
         text += "".join(mark for mark, applies in marks.items() if applies)
     link = Link(text, f"studies/{material.study_of(claim.id).name}", claim.id)
-    return Row((link, verdict_cell(brief(claim.verdict)), reason_cell(claim)))
+    return Row((link, verdict_cell(brief(claim.verdict)), figure_and_reason(claim)))
 
 
 def claim_tables(material: Material, amendments: Amendments | None) -> list[Table]:
@@ -114,9 +114,9 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
     """The first page. `figures` are those of the studies' pages, by name."""
     records = material.records
     machine = literal(f"{records.usable_cores} cores of {records.plan['machine']['cpu']}")
-    failed = (
-        [Paragraph("**Some runs failed.** The page of all figures lists them.")] if records.plan["failures"] else []
-    )
+    failed = []
+    if failures := len(records.plan["failures"]):
+        failed.append(Paragraph(Link(f"Some runs failed: {failures} have no result.", "run", "Runs that failed")))
     tables = answered_tables(material)
     grid = answer_blocks(records.as_measured(GRID_STUDY), brief=True)
     headline = stopwatch.page_blocks(stopwatch.timed_trainings(records))
@@ -135,15 +135,16 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
             "added delay."
         ),
         *earlier_release(material),
-        *failed,
-        *map(Paragraph, failed_check_warnings(material)),
-        three_answers(tables),
-        Paragraph(tally_text(material)),
-        Paragraph(amended_link(material.claims, amendments)),
         Heading(2, "Whole trainings in each parallel mode"),
         *(headline or [stopwatch.STOPWATCH]),
         *stopwatch.large_network_blocks(records),
+        *failed,
+        *map(Paragraph, failed_check_warnings(material)),
         Bullets(tuple(links)),
+        Heading(2, "The source documents in brief"),
+        three_answers(tables),
+        Paragraph(tally_text(material)),
+        Paragraph(amended_link(material.claims, amendments)),
         *document_blocks(tables, figures),
         *_claim_blocks(material, amendments),
         *_evidence_blocks(material),

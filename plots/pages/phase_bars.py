@@ -55,7 +55,7 @@ def _draw(group: Group, wide: bool) -> Figure:
         for place, cell in enumerate(cells):
             if speedup := _ratio(cell, "run_speedup"):
                 axes.text(seconds_of(cell), place, f" {speedup}\N{MULTIPLICATION SIGN}", va="center")
-        axes.set_xlabel("seconds from launch to exit, at native cost")
+        axes.set_xlabel("seconds from launch to exit, without added delays")
         canvas.legend(columns=len(parts))
         caption = f"{literal(group.title)}, with each mode's speedup. 'Other' includes the start-up and the exit."
         return canvas.figure(caption, "Seconds of collecting, learning and evaluating in each mode")

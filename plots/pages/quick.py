@@ -19,7 +19,7 @@ from plots.pages import stopwatch
 from plots.pages.grid import controls_table, grid_caveats, grid_of, grid_table, grids_figure, unlike_rounds
 from plots.pages.grid_amdahl import amdahl_limits, amdahl_table
 from plots.pages.grid_answer import NO_GRID, answer_blocks, grid_appendix
-from plots.pages.grid_losses import grid_loss_blocks
+from plots.pages.grid_losses import LOSSES_TITLE, grid_loss_blocks
 from plots.pages.headline import answered_tables_of, speedups_first
 from plots.pages.machine_ranking import STORED_STOPWATCH, THIS_RUN, headline_of, ranking_table, stored_headlines
 from plots.pages.not_run import without_empty_rows
@@ -182,8 +182,10 @@ def _ppo_blocks(material: Material, reference: Material | None) -> list[Block]:
         if timings and theirs:
             table = _beside(table, _figures_only(theirs[name]), timings)
         tables.append(Heading(3, f"{name.capitalize()}, reported and measured"))
-        if shown := without_empty_rows([answered.with_fit(speedups_first(table))]):
-            tables += [Paragraph(answered.finding), *shown, Paragraph(answered.limit)]
+        if shown := without_empty_rows([speedups_first(table)]):
+            tables += [Paragraph(answered.finding), *shown]
+            if answered.limit:
+                tables.append(Paragraph(answered.limit))
         else:
             tables.append(Paragraph("This table was not measured."))
         if figure := figures.get(name):
@@ -281,6 +283,8 @@ def results_of(material: Material) -> _Results:
     if trainings := stopwatch.timed_trainings(records):
         evidence = [*stopwatch.after_headline([_OTHER_SETTINGS, *answer]), *evidence]
         answer = [*stopwatch.page_blocks(trainings), stopwatch.method_block(trainings)]
+        if Heading(2, LOSSES_TITLE) in evidence:
+            answer.insert(2, Paragraph(Link(f"{LOSSES_TITLE}, on four tasks", "grid", LOSSES_TITLE)))
         if curve:
             curve.append(_OTHER_SETTINGS)
     answer += [*stopwatch.large_network_blocks(records), *curve]

@@ -100,7 +100,7 @@ def _figure(curves: dict[str, _Curve], counts: list[int], title: str) -> Figure:
                 axes.plot([count, count], [speedup.low, speedup.high], color=colour, linewidth=1)
         axes.set_xscale("log", base=2)
         axes.set_xticks([1, *counts], list(map(str, [1, *counts])))
-        axes.set(xlabel="workers", ylabel="speedup in steps/s, at native cost", ylim=(0, 1.05 * counts[-1]))
+        axes.set(xlabel="workers", ylabel="speedup in steps/s, without added delays", ylim=(0, 1.05 * counts[-1]))
         canvas.legend(columns=2)
         caption = f"Speedup of {literal(title)}. Vertical lines are intervals."
         return canvas.figure(caption, "Speedup by the number of workers")
@@ -139,7 +139,7 @@ def curve_blocks(records: RecordSet) -> list[Block]:
         rows.append(Row((label, str(best or NOTHING), *(_cell(curve.get(count)) for count in counts))))
     columns = ("parallel mode", "best count", *(f"{count} workers" for count in counts))
     numeric = frozenset(range(1, len(columns)))
-    title = f"{_problem(records)}, at native cost"
+    title = f"{_problem(records)}, without added delays"
     table = Table("scaling_curve", f"Speedup of {literal(title)}", columns, tuple(rows), numeric, numeric - {1})
     table = with_curve_csv_labels(table)
     method = f"{_METHOD} {_AUTO_METHOD}" if _AUTO in curves else _METHOD

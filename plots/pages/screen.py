@@ -19,7 +19,7 @@ from plots.pages.headline import THREE_TABLES, answered_tables_of, three_answers
 from plots.pages.not_run import without_empty_rows
 from plots.pages.phase_bars import bars_text
 from plots.pages.scaling_curve import curve_screen_blocks
-from plots.pages.settings import cores_and_cpu
+from plots.pages.settings import cores_and_cpu, steal_sentences
 from plots.pages.standard import copies, whole_runs
 from plots.pages.standard.groups import Group
 from plots.records import RecordSet
@@ -88,7 +88,8 @@ def headline_text(group: Group) -> str:
 
     task = f"{literal(group.title)} to a return of {group.measured[0].target:,g}"
     limits = ["The limit is by Amdahl's law.", *copies.sentences(group, brief=True)]
-    remarks = " ".join([*limits, *whole_runs.row_remarks(group)])
+    steal = steal_sentences(group.records, (cell.name for cell in group.measured))
+    remarks = " ".join([*limits, *whole_runs.row_remarks(group), *steal])
     findings = wrapped(*whole_runs.fastest_sentences(group), *whole_runs.gpu_sentences(group), remarks)
     return "\n".join([wrapped(task, f"on {cores_and_cpu(group.records)}"), bars_text(group), "", findings])
 

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from statistics import median
+from collections.abc import Iterable
+from statistics import fmean, median
 
 from plots.records import RecordSet
 from plots.render.blocks import Block, Bullets
 from plots.render.formats import size, whole
 from plots.render.text import literal
+
+_NOTABLE_STEAL = 0.05
 
 
 def setting_text(value: object) -> str:
@@ -36,13 +39,34 @@ def core_distance_text(records: RecordSet) -> str:
     ) + "".join(f"; {whole(count)} of the runs {what}" for count, what in zip(counts, happened, strict=True) if count)
 
 
+def _steals(records: RecordSet, cells: Iterable[str]) -> list[float]:
+    return [run["steal"] for cell in cells for run in records.runs.get(cell, {}).values() if "steal" in run]
+
+
+def steal_sentences(records: RecordSet, cells: Iterable[str]) -> list[str]:
+    """What a virtual machine's host took during these configurations' runs, or [] if they did not record it."""
+    steals = _steals(records, cells)
+    return [f"CPU time lost to a hypervisor (steal): {100 * fmean(steals):.1f} %."] if steals else []
+
+
+def _steal_text(records: RecordSet) -> str:
+    steals = _steals(records, records.runs)
+    if not steals:
+        return ""
+    disturbed = sum(steal > _NOTABLE_STEAL for steal in steals)
+    return (
+        f"steal: a hypervisor took {100 * fmean(steals):.1f} % of the CPU time on average over {whole(len(steals))} "
+        f"timed runs, and more than {100 * _NOTABLE_STEAL:.0f} % in {whole(disturbed)} of them; every run counts"
+    )
+
+
 def machine_blocks(records: RecordSet) -> list[Block]:
     machine, build = records.plan["machine"], records.plan["build"]
     memory = machine.get("memory_bytes")
     items = [
         f"processor: {machine['cpu']}, {machine['usable_cores']} usable cores"
         + (f", {size(float(memory))} of memory" if memory else ""),
-        *(text for text in [core_distance_text(records)] if text),
+        *(text for text in [core_distance_text(records), _steal_text(records)] if text),
         *(
             f"{key.replace('_', ' ')}: {setting_text(value)}"
             for key, value in sorted(build.items())

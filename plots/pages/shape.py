@@ -26,6 +26,7 @@ from plots.render.blocks import (
 
 _Kind = TypeVar("_Kind")
 _SECTION_LEVEL = 3
+NO_ANSWER = Answer(("These records do not answer this question.",))
 
 
 @dataclass(frozen=True)
@@ -80,7 +81,7 @@ def shaped(section: Sequence[Block], figure: str = "", table: str | None = "", a
     shown += [named[name] for name in also_open if name in named and named[name] not in shown]
     shown = [*filter(is_of_stopwatch, section), *(block for block in shown if not is_of_stopwatch(block))]
     sentences = tuple(item for block in _all(section, Answer) for item in block.items)
-    answer = Answer(sentences or ("These records do not answer this question.",))
+    answer = Answer(sentences) if sentences else NO_ANSWER
     advice: list[Block] = [block for block in section if isinstance(block, Recommendation | Command)]
     opening: list[Block] = [*_all(section, Question)[:1], *advice, answer, *dict.fromkeys(_all(section, Caveat))]
     notes = tuple(item for block in _all(section, MethodNotes) for item in block.items)

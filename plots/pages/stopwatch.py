@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
@@ -11,15 +10,16 @@ from experiments.planning.quick import GRID_STUDY, HEADLINE_GROUP, STOPWATCH_STU
 from plots.estimates.declared import built_in_table
 from plots.pages.not_run import without_empty_rows
 from plots.pages.phase_bars import phases_figure
+from plots.pages.settings import steal_sentences
 from plots.pages.standard import whole_runs
 from plots.pages.standard.groups import Group, groups_of
 from plots.pages.standard.stopwatch import returns_figure
+from plots.pages.stored import stored_link
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Block, Details, FilesOnly, Heading, MethodNotes, Paragraph
-from plots.render.text import Link, literal
+from plots.render.text import literal
 from plots.tables.declared import filled_table
 
-_RESULTS = Path(__file__).resolve().parents[2] / "results"
 _STORED_PAGE = f"reference/{STOPWATCH_STUDY}/report"
 STOPWATCH = Paragraph(
     f"Another study times each mode to a target return: read `results/{_STORED_PAGE}.md`, "
@@ -29,14 +29,7 @@ STOPWATCH = Paragraph(
 
 def with_stopwatch_link(blocks: Iterable[Block], folder: Path) -> list[Block]:
     """Links the STOPWATCH paragraph to the stored page if `folder` is below results/, where a relative link works."""
-    folder = folder.resolve()
-    pointer = STOPWATCH
-    if folder.is_relative_to(_RESULTS):
-        page = os.path.relpath(_RESULTS / _STORED_PAGE, folder)
-        if not folder.is_relative_to(_RESULTS / "reference"):
-            # Git has only the Markdown of a stored page, so the HTML of a user's run links to that too.
-            page += ".md"
-        pointer = Paragraph(Link(STOPWATCH.text, page))
+    pointer = Paragraph(stored_link(STOPWATCH.text, STOPWATCH_STUDY, folder))
     return [pointer if block == STOPWATCH else block for block in blocks]
 
 
@@ -68,13 +61,14 @@ def page_blocks(groups: list[Group]) -> list[Block]:
     if not groups:
         return []
     first, *others = groups
-    answer = " ".join([_answer(first), *whole_runs.fastest_sentences(first)])
+    steal = steal_sentences(first.records, (cell.name for cell in first.measured))
+    answer = " ".join([_answer(first), *whole_runs.fastest_sentences(first), *steal])
     table = whole_runs.table(first)
     winner = [cell.name for cell in whole_runs.ranked_rows(first)[:1]]
     rows = tuple(replace(row, strong=cell.name in winner) for cell, row in zip(first.cells, table.rows, strict=True))
     return [
-        Answer((answer, *map(_answer, others))),
         phases_figure(first),
+        Answer((answer, *map(_answer, others))),
         replace(table, rows=rows),
         whole_runs.command(first),
         FilesOnly("", (returns_figure(groups),)),

@@ -84,6 +84,16 @@ def deciding_evidence(claim: Judged) -> list[Evidence]:
     return [first[kind] for kind in kinds if kind in first]
 
 
+def figure_and_reason(claim: Judged) -> str:
+    """The figures that decide the verdict, and then any reason that they do not show."""
+    sentences = []
+    for row in deciding_evidence(claim):
+        sentences.append(f"**{row.figure}**: {row.what.split('; ')[0]} ({row.where}).")
+    if (reason := reason_cell(claim)) != NOTHING or not sentences:
+        sentences.append(reason)
+    return " ".join(sentences)
+
+
 def verdict_table(material: Material, claims: Sequence[Judged]) -> Table:
     rows = []
     for claim in claims:

@@ -9,7 +9,7 @@ from experiments.planning.page import MOST_FINDINGS
 from plots.estimates.fastest import Fastest
 from plots.estimates.losses import losses_in
 from plots.pages.standard import whole_runs
-from plots.pages.standard.groups import Group, unbeaten, why_undecided, work_factor
+from plots.pages.standard.groups import Cell, Group, unbeaten, why_undecided, work_factor
 from plots.pages.standard.losses import largest_loss_words, largest_losses
 from plots.pages.standard.notes import listed, titles
 from plots.pages.standard.tables import clear_interval, held_seeds
@@ -52,13 +52,22 @@ def _unranked(group: Group, race: Fastest) -> str:
     return f"; {titles([group.known[highest.subject]])} reached {number(highest.value)} but is not ranked, as {reason}"
 
 
+def _quoted_cell(group: Group, race: Fastest) -> Cell:
+    """The configuration whose speedup the sentence gives. In a tie, that is the one that the sentence recommends."""
+    if race.simplest in race.tied and not why_undecided(race):
+        simplest = group.known[race.simplest]
+        if "speedup" in simplest.estimates and simplest.baseline == race.speedup.baseline:
+            return simplest
+    return group.known[race.speedup.subject]
+
+
 def speed_sentences(group: Group) -> Iterator[str]:
     if group.doubt_of_steps:
         yield f"The figures in steps/s give no verdict on speed, since {group.doubt_of_steps}."
         return
     races = group.winners("fastest")
     for race in races:
-        cell = group.known[race.speedup.subject]
+        cell = _quoted_cell(group, race)
         baseline = group.known[race.speedup.baseline]
         speedup = cell.estimates.get("speedup", race.speedup)
         speed = f"{with_interval(speedup)} times the steps/s of {literal(baseline.title)}"

@@ -23,6 +23,7 @@ _OVER_SLOW_LINK = {
     "link_speedup": ("steps/s", judge_above),
     "link_overhead_ratio": ("seconds of transfers and waiting", judge_below),
 }
+_UNEQUAL_ACTORS = "That is no fair test of asynchrony: its run has one remote actor, and its baseline also a local one."
 _NO_AGREEMENT = "asynchrony is not shown to save time, or to cost time, both with and without waiting counted"
 
 
@@ -109,4 +110,4 @@ def judge_claim(experiment: Experiment, documents: Documents, records: RecordSet
     in_shared_memory = [beside(row) for row in earlier.evidence if row.where == _AS_IS]
     claim = conclude(experiment, documents, verdict, [*remedies.values(), *in_shared_memory])
     outcomes = ", and ".join(f"{name} was {row.verdict.kind.value}" for name, row in remedies.items())
-    return replace(claim, note=f"Over a slow link, {outcomes}.")
+    return replace(claim, note=f"Over a slow link, {outcomes}. {_UNEQUAL_ACTORS}")

@@ -63,23 +63,23 @@ def judge_faster_per_update(experiment: Experiment, documents: Documents, tabula
     asynchronous = {}
     for where, (serial, average, merge) in judge.parameters["tables"].items():
         for other, name in ((serial, "a single learner"), (merge, "the asynchronous server")):
-            if judge.missing(where, f"changes of the table to 5 %, {name} / averaged", [other, average]):
+            if judge.missing(where, f"changes of the table to an error of 5 %, {name} / averaged", [other, average]):
                 continue
             for unit, words in _UNITS.items():
                 ratio = judge.of(f"{unit}_ratio", other, average, part=part)
                 decides = unit == "changes" if single_decides else other == merge
-                judge.add(where, f"{words} to 5 %, {name} / averaged", ratio, _above(ratio, line) if decides else BESIDE)
+                judge.add(where, f"{words} to an error of 5 %, {name} / averaged", ratio, _above(ratio, line) if decides else BESIDE)
                 if other == merge:
                     asynchronous[where, words] = ratio
     table, (serial, average, _) = next(iter(judge.parameters["tables"].items()))
     for unit, words in _UNITS.items():
         if ratio := judge.of(f"{unit}_ratio", "servers-whole-2", average, part=part):
             where = f"{table} with merge rate 1"
-            judge.add(where, f"{words} to 5 %, the asynchronous server / averaged", ratio, BESIDE)
+            judge.add(where, f"{words} to an error of 5 %, the asynchronous server / averaged", ratio, BESIDE)
             asynchronous[where, words] = ratio
     ratio = judge.of("changes_ratio", serial, judge.parameters["more"], part=part)
     if ratio and ratio.value > 0:  # else four workers never got there
-        judge.add("4 workers", "changes of the table to 5 %, a single learner / averaged", ratio, BESIDE)
+        judge.add("4 workers", "changes of the table to an error of 5 %, a single learner / averaged", ratio, BESIDE)
     combine = by_parts if judge.parameters.get("may_be_mixed") and not single_decides else all_of
     return replace(judge.judged(documents), verdict=combine(judge.verdicts), note=_exceptions(asynchronous, line))
 
@@ -125,10 +125,10 @@ def judge_convergence(experiment: Experiment, documents: Documents, tabular: Tab
         broken = cell in judge.parameters["broken"]
         if broken and not tabular.runs(cell):
             continue
-        if judge.missing(where, "slope", [cell]):
+        if judge.missing(where, "slope of log error over log updates", [cell]):
             continue
         fit, error = judge.of("slope", cell), judge.of("error", cell)
-        judge.add(where, "slope", fit, BESIDE if broken else judge_below(fit, judge.parameters["slope"]))
+        judge.add(where, "slope of log error over log updates", fit, BESIDE if broken else judge_below(fit, judge.parameters["slope"]))
         arrives = cell in judge.parameters["arriving"]
         verdict = judge_below(error, judge.parameters["part"]) if arrives else BESIDE
         judge.add(where, "error at the end, of the largest value", error, verdict, share=True)
@@ -138,12 +138,12 @@ def judge_convergence(experiment: Experiment, documents: Documents, tabular: Tab
 def judge_forms(experiment: Experiment, documents: Documents, tabular: Tabular) -> Judged:
     judge = Judge(experiment, tabular)
     for where, cell in judge.parameters["forms"].items():
-        if judge.missing(where, "seeds that get to 5 %", [cell]):
+        if judge.missing(where, "seeds that get to an error of 5 %", [cell]):
             continue
         share = judge.of("reached", cell, part=judge.parameters["part"])
         reached = round(share.value * share.n)
         verdict = judge_reached(reached, share.n, _SEEDS_AT_LEAST)
-        judge.add(where, f"seeds that get to 5 % ({reached}/{share.n})", share, verdict, share=True)
+        judge.add(where, f"seeds that get to an error of 5 % ({reached}/{share.n})", share, verdict, share=True)
         judge.add(where, "M updates/s", judge.of("updates_per_second", cell).scaled(1e-6), BESIDE)
     return judge.judged(documents)
 

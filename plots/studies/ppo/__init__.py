@@ -15,6 +15,7 @@ from plots.studies.ppo import convergence_tables as convergence
 from plots.studies.ppo import speed_tables as speed
 from plots.studies.ppo.claims import judge_claims
 from plots.studies.ppo.report_tables import document_tables as document_tables
+from plots.studies.ppo.report_tables import fit_table
 from plots.verdicts.evidence import Judged
 
 
@@ -38,6 +39,7 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> li
         learning_figures.curves_over_steps(experiments["D4.convergence"], records, documents),
         learning_figures.curves_over_seconds(experiments["D4.convergence"], records),
         bits.bits_table(records),
+        fit_table(experiments, documents, records),
         *audit.audit_blocks(experiments["D4.audit"], documents, records),
         *settings.settings_blocks(records),
         *settings.calibration_blocks(records),

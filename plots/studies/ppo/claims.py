@@ -22,6 +22,11 @@ from plots.verdicts import Kind, Verdict, all_of, any_of, by_parts, decide, judg
 from plots.verdicts.rules import BESIDE, NO_PAIRS
 from prl.statistics import Estimate
 
+_FORMS = {
+    mode_name("torch-loop"): "parallel PPO steps all environments in one process",
+    mode_name("torch-parallel"): "parallel PPO has a process for each environment",
+}
+
 
 def _missing(timing: Timing, cells: list[str]) -> Verdict | None:
     """Why these cells give no verdict, if they don't."""
@@ -89,7 +94,7 @@ def _by_each_form(claim: Judged, pairs: list[dict[str, Any]]) -> Judged:
         return claim
     verdicts = [row.verdict for row in forms.values()]
     undecided = [verdict for verdict in verdicts if verdict.kind is Kind.INCONCLUSIVE]
-    outcomes = ", and ".join(f"{row.verdict.kind.value} for the {form} ({row.where})" for form, row in forms.items())
+    outcomes = ", and ".join(f"{row.verdict.kind.value} if {_FORMS.get(form, form)}" for form, row in forms.items())
     where = "; ".join(dict.fromkeys(row.where for row in forms.values()))
     return replace(claim, verdict=by_parts(undecided or verdicts), decided_by=where, note=f"The claim is {outcomes}.")
 
@@ -132,6 +137,7 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
     if not records.cell(parameters["single"]):
         parameters = parameters | parameters["earlier_records"]
     single, threshold = parameters["single"], parameters["threshold_return"]
+    comparison = parameters.get("steps_comparison", "ppo.steps_difference")
     verdicts: dict[str, Verdict] = {}
     evidence = []
     note = ""
@@ -141,7 +147,7 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
             verdicts[cell] = why
             evidence.append(no_evidence(where, "steps and return against 1 environment", verdicts[cell]))
             continue
-        steps = learning.estimates.of("ppo.steps_difference", cell, single, target=threshold)
+        steps = learning.estimates.of(comparison, cell, single, target=threshold)
         final = learning.estimates.of("ppo.return_difference", cell, single)
         assert steps is not None and final is not None
         parts = [judge_effect(steps.scaled(-1), parameters["reported_saving"]), judge_effect(final, parameters["reported_gain"])]

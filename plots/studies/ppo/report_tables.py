@@ -7,8 +7,11 @@ from typing import Any
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
+from experiments.planning.quick import SEEDS_STUDY
+from plots.estimates.estimates import Estimates
 from plots.records import RecordSet
-from plots.render.blocks import FilesOnly, Paragraph
+from plots.records.stored import stored_records
+from plots.render.blocks import FilesOnly, Paragraph, Table
 from plots.render.formats import NOTHING, inline, inline_cell, milliseconds, number, percent, share_cells, tenths, whole
 from plots.studies.ppo import amdahl, sentences
 from plots.studies.ppo.audit import fitted_share
@@ -31,7 +34,6 @@ _SPEED_TABLES = {
     "scaling": ("Scaling", "scaling", "Scaling of distributed PPO"),
 }
 _PROGRAMS = Paragraph("'PyTorch' is the PPO document's program, written again in PyTorch and Ray.")
-_SCALING_LIMIT = "The fit leaves out the outlier, which we chose to do after seeing the figures."
 _SHARES = {
     Kind.EXCEEDED: "Ray's share of a round is lower than reported",
     Kind.NOT_REACHED: "Ray's share of a round is higher than reported",
@@ -117,13 +119,29 @@ def speeds(experiments: Experiments, documents: Documents, records: RecordSet, n
     audit = experiments["D4.audit"]
     share = fitted_share(audit, documents)
     answered = replace(answered, fitted=tuple(tenths(amdahl.speedup(row["workers"], share)) for row in theirs))
-    if name == "speed":
-        finding = sentences.speedup_finding(audit, documents, timing, theirs[-1]["workers"])
-        limit = sentences.speedup_limit(timing, theirs[-1]["workers"])
-        notes = (_PROGRAMS,) if "speedup, PyTorch" in table.columns else ()
-        return replace(answered, finding=finding, limit=limit, notes=notes)
-    finding = sentences.scaling_finding(audit, documents)
-    return replace(answered, finding=finding, limit=_SCALING_LIMIT, drawing="speedup", omits=("steps/s",))
+    finding = sentences.speedup_finding(audit, documents, timing, theirs[-1]["workers"])
+    if name == "scaling":
+        return replace(answered, finding=finding, drawing="speedup", omits=("steps/s",))
+    finding = f"{finding} {sentences.real_steps_sentence(timing)}".strip()
+    limit = sentences.speedup_limit(timing, theirs[-1]["workers"])
+    notes = (_PROGRAMS,) if "speedup, PyTorch" in table.columns else ()
+    return replace(answered, finding=finding, limit=limit, notes=notes)
+
+
+def fit_table(experiments: Experiments, documents: Documents, records: RecordSet) -> Table:
+    """The reported speedups beside Amdahl's law, which is fitted to them."""
+    scaling = speeds(experiments, documents, records, "scaling")
+    table = scaling.with_fit(scaling.table.without("steps/s", "verdict", "reason"))
+    title = sentences.scaling_finding(experiments["D4.audit"], documents).removesuffix(".")
+    return replace(table.without("speedup, PyTorch", "speedup, prl"), id="D4.fit", title=title, data=None)
+
+
+def _saving_finding(records: RecordSet, saving: Estimate | None, reported: float) -> str:
+    """The study of many seeds answers best. Steps do not depend on the machine, so its stored run serves any report."""
+    for source in filter(None, (records, stored_records(SEEDS_STUDY))):
+        if many_seeds := sound(Estimates(source, f"{SEEDS_STUDY}.").of(f"{SEEDS_STUDY}.saving", "steps-n1")):
+            return sentences.convergence_finding(many_seeds, reported, is_stored=source is not records)
+    return sentences.convergence_finding(saving, reported)
 
 
 def convergence(experiments: Experiments, documents: Documents, records: RecordSet) -> Answered:
@@ -154,9 +172,9 @@ def convergence(experiments: Experiments, documents: Documents, records: RecordS
         title += "; the last two rows share their runs"
     table = document_table("convergence", title, rows)
     answer = convergence_answer(experiment, documents, learning, stated[1])
-    difference = learning.estimates.of("ppo.steps_difference", stated[1]["cell"], stated[0]["cell"])
+    difference = learning.estimates.of("ppo.paired_steps_difference", stated[1]["cell"], stated[0]["cell"])
     saving = difference.scaled(-1) if difference else None
-    finding = sentences.convergence_finding(saving, experiments["D4.c3"].parameters["reported_saving"])
+    finding = _saving_finding(records, saving, experiments["D4.c3"].parameters["reported_saving"])
     limit = sentences.convergence_limit(saving)
     return Answered("Convergence", answer, table, figures, drawing="learning-over-steps", finding=finding, limit=limit)
 

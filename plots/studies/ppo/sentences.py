@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
-from plots.pages.standard.notes import listed
 from plots.render.formats import inline, inline_cell, percent, tenths, whole, whole_interval
 from plots.studies.ppo import amdahl
 from plots.studies.ppo.audit import fitted_share, loss_against_ideal, reported_speedups
@@ -19,18 +18,25 @@ _BESIDE_REPORTED = {Kind.REFUTED: "which is less than", Kind.CONFIRMED: "which i
 
 
 def speedup_finding(audit: Experiment, documents: Documents, timing: Timing, workers: int) -> str:
-    counts = listed([str(count) for count in audit.parameters["amdahl_fit"]])
     text = (
-        f"A serial share of {percent(fitted_share(audit, documents), 1)} explains the PPO document's own speedups with "
-        f"{counts} workers; with {workers} workers, the document reports {reported_speedups(documents)[workers]}, "
-        f"and here, with {_STEPS[timing.regime]},"
+        f"With {workers} workers, the PPO document reports a speedup of {reported_speedups(documents)[workers]}; "
+        f"here, with {_STEPS[timing.regime]},"
     )
     gains = {"Ray reaches": timing.speedup(f"torch-ray-{workers}"), "prl reaches": timing.speedup(f"mpi-{workers}")}
     return answer_sentence(text, gains)
 
 
+def real_steps_sentence(timing: Timing) -> str:
+    """What two workers gain without the added cost, or '' if the table has none or that was not measured."""
+    native = Timing(timing.records, "as_is")
+    gains = {"Ray has": native.speedup("torch-ray-2"), "prl has": native.speedup("mpi-2")}
+    if timing.regime == "as_is" or not any(map(sound, gains.values())):
+        return ""
+    return answer_sentence("With Pendulum's real steps and 2 workers,", gains)
+
+
 def speedup_limit(timing: Timing, workers: int) -> str:
-    sentences = ["The fit analyses the document's own numbers, and does not replicate them."]
+    sentences = []
     if runs := timing.seeds(f"torch-ray-{workers}"):
         causes = []
         if workers > timing.records.usable_cores:
@@ -39,6 +45,7 @@ def speedup_limit(timing: Timing, workers: int) -> str:
             causes.append("learning on a CPU")
         if causes:
             sentences.append(f"The program in PyTorch and Ray is held down by {' and by '.join(causes)}.")
+            sentences.append("Its speedup therefore differs much between machines.")
     if timing.regime != "as_is":
         sentences.append("Nearly all of prl's time is the added cost of its steps, which raises its speedups.")
     return " ".join(sentences)
@@ -56,23 +63,26 @@ def scaling_finding(audit: Experiment, documents: Documents) -> str:
     )
 
 
-def convergence_finding(saving: Estimate | None, reported: float) -> str:
+def convergence_finding(saving: Estimate | None, reported: float, is_stored: bool = False) -> str:
     """`saving` is the mean of the steps to the target with one environment, less that with four."""
     saving = sound(saving)
     if saving is None:
         return f"The reported saving of {whole(reported)} steps has no valid measurement here."
     beside = _BESIDE_REPORTED.get(judge_above(saving, reported).kind, "which does not rule out")
     steps = inline(whole(saving.value), whole_interval(saving))
-    opening = f"Over {saving.n} seeds, the mean saving with four workers"
+    seeds = f"a stored study's {saving.n} seeds" if is_stored else f"{saving.n} seeds"
+    opening = f"Over {seeds}, the mean saving with four workers"
     if judge_above(saving, 0).kind is Kind.INCONCLUSIVE:
-        opening = f"Over {saving.n} seeds, four workers show no clear gain: the mean saving"
+        opening = f"Over {seeds}, four workers saved no measurable number of steps: the mean saving"
     return f"{opening} is {steps} steps, {beside} the reported {whole(reported)}."
 
 
 def convergence_limit(saving: Estimate | None) -> str:
-    if saving and judge_above(saving, 0).kind is Kind.INCONCLUSIVE:
-        return "The table has medians. These seeds cannot tell a small saving from none, so `ppo_seeds` runs 100."
-    return "The saving holds for our choice of the settings that the document leaves open."
+    text = "The result holds for our choice of the settings that the document leaves open."
+    if saving := sound(saving):
+        steps = inline(whole(saving.value), whole_interval(saving))
+        return f"The table has the medians of this run's {saving.n} seeds, whose mean saving is {steps} steps. {text}"
+    return text
 
 
 def communication_finding(times: list[Comparison], as_lists: Estimate | None) -> str:

@@ -40,7 +40,7 @@ class Comparison:
 
 # The records of the first two releases have no runs of the document's design.
 WITHOUT_DESIGN = Verdict(Kind.NOT_COMPARABLE, "the report's own program was not run")
-OTHER_ROUND = Verdict(Kind.NOT_COMPARABLE, "Ray's round has another length")
+OTHER_ROUND = Verdict(Kind.NOT_COMPARABLE, "the share mostly shows how long a whole round takes on this machine")
 
 
 def has_design(records: RecordSet) -> bool:
