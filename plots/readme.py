@@ -20,6 +20,7 @@ from plots.pages.headline import answered_tables
 from plots.pages.parts import with_parts
 from plots.pages.quoted_figures import figures_without_estimate, linked_pages, with_current_figures
 from plots.pages.standard import whole_runs
+from plots.pages.summary_figures import figures_of_parts, figures_of_run
 from plots.render.blocks import Block, Paragraph
 from plots.render.markdown import render_markdown
 from plots.verdicts.amendments import Amendments, amendments_of
@@ -37,6 +38,7 @@ _ZOO = ROOT / "results/reference/zoo"
 BENCH_SAMPLES = REFERENCE.with_name("bench-amd-epyc-avx2-2-cores")
 COMPARE_SAMPLES = REFERENCE.with_name("compare-intel-xeon-avx-512-2-cores")
 _ADVICE = BENCH_SAMPLES / "advice-example.json"
+_PARTS_PAGE = "docs/benchmark-results.md"
 _TALLY = "table: tally"
 
 
@@ -63,14 +65,11 @@ def sample_parts() -> dict[str, str]:
 
 
 def document_parts(reference: Material) -> dict[str, str]:
-    """The source documents' verdicts and tables. The report has more columns, and each table's limit."""
+    """The run's verdicts and tables. The report has more columns, the intervals, and each table's limit."""
     parts = {"text: tally": part_text(Paragraph(tally_text(reference)))}
     for answered in answered_tables(reference):
-        table = front_page.document_table(answered.with_fit(answered.table))
-        blocks: list[Block] = [table]
-        if answered.finding:
-            blocks.append(Paragraph(answered.finding))
-        parts[f"short: {table.id}"] = part_text(*blocks)
+        parts[f"short: {answered.table.id}"] = part_text(front_page.document_table(answered.table))
+    parts["short: algorithms"] = part_text(front_page.algorithms_table(reference, ROOT / "docs/algorithms.md"))
     return parts
 
 
@@ -79,6 +78,7 @@ def front_page_parts() -> dict[str, str]:
     return {
         "text: quick": f"```text\n{front_page.quick_output(quick.REFERENCE)}\n```\n",
         "text: saving": part_text(Paragraph(front_page.study_findings(REFERENCE.with_name(SEEDS_STUDY)))),
+        "short: seeds": part_text(front_page.seeds_table(REFERENCE.with_name(SEEDS_STUDY))),
         "short: stopwatch": part_text(whole_runs.table(headline), whole_runs.command(headline)),
         "short: libraries": part_text(front_page.libraries_table(COMPARE_SAMPLES)),
     }
@@ -98,7 +98,8 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
     """The README, the manual's pages and the findings' figure, as the stored results give them. Raises ValueError."""
     stored = {
         "docs/other-libraries.md": manual.library_speedups(COMPARE_SAMPLES),
-        str(REFERENCE.relative_to(ROOT)): reference.estimates,
+        _PARTS_PAGE: figures_of_parts(ROOT / _PARTS_PAGE),
+        str(REFERENCE.relative_to(ROOT)): [*reference.estimates, *figures_of_run(reference, amendments)],
         str(_ZOO.relative_to(ROOT)): front_page.quotable_figures(_ZOO),
     }
     tally = part_text(Paragraph(tally_text(reference)), tally_table(reference.claims, amendments))

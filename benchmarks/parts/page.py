@@ -36,7 +36,8 @@ def _listed(items: Iterable[str]) -> str:
 
 def _span(ratios: Mapping[Key, Estimate]) -> str:
     values = [ratio.value for ratio in ratios.values()]
-    return f"{number(min(values), 2)} to {number(max(values), 2)}"
+    least, most = number(min(values), 2), number(max(values), 2)
+    return f"about {least}" if least == most else f"{least} to {most}"
 
 
 def _where_no_lead(library: str, leads: Mapping[str, Estimate]) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 
+from experiments.criteria.definitions import load_experiments
 from plots.pages.standard.notes import listed
 from plots.render.blocks import Row, Table
 from plots.render.formats import whole
@@ -37,9 +38,10 @@ def tally_table(claims: Iterable[Judged], amendments: Amendments) -> Table:
 
 def decidable_claims(material: Material) -> list[Judged]:
     """The stated claims whose verdict other data could have changed."""
+    experiments = load_experiments()
     decidable = []
     for claim in stated_claims(material.claims):
-        is_argued = material.experiments[claim.id].parameters.get("cannot_hold")
+        is_argued = experiments[claim.id].parameters.get("cannot_hold")
         if not is_argued and claim.verdict.kind not in (Kind.NOT_COMPARABLE, Kind.NOT_JUDGED, Kind.NOT_RUN):
             decidable.append(claim)
     return decidable
@@ -54,7 +56,8 @@ def tally_text(material: Material) -> str:
     """Counts the verdicts that measurements decide, and those of them that were tested under frozen criteria."""
     stated = stated_claims(material.claims)
     decidable = decidable_claims(material)
-    sentences = [f"**Measurements could decide {len(decidable)} of the documents' {len(stated)} claims.**"]
+    count = "all" if len(decidable) == len(stated) else len(decidable)
+    sentences = [f"**Measurements could decide {count} of the documents' {len(stated)} claims.**"]
     if decidable:
         sentences.append(f"The verdicts are {_counts_text(decidable)}.")
     if others := [claim for claim in stated if claim not in decidable]:

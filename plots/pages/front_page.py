@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from pathlib import Path
 
-from experiments.planning.quick import STOPWATCH_STUDY
+from experiments.planning.quick import SEEDS_STUDY, STOPWATCH_STUDY
 from experiments.running.digest_check import check_digests
-from plots.estimates.measured import Measured
+from plots.estimates.declared import built_in_table
+from plots.estimates.measured import FAILED_CHECK, Measured
 from plots.figures.canvas import open_canvas
 from plots.figures.drawing import GREY, mode_colour
 from plots.pages import manual, quick
@@ -18,18 +20,27 @@ from plots.pages.standard.stopwatch import draw_median_return, use_logarithmic_s
 from plots.pages.stopwatch import timed_trainings
 from plots.records import load_records
 from plots.records.archive import unpacked
-from plots.render.blocks import Figure, Table
+from plots.render.blocks import Figure, Row, Table
+from plots.render.cells import WithBounds
+from plots.render.text import Link
 from plots.studies import own_function
+from plots.studies.algorithms.tables import speedup_table
+from plots.studies.algorithms.trainings import trainings_of
+from plots.tables.declared import filled_table
+from plots.verdicts import Verdict
 from plots.verdicts.material import Material, gather
 
 _KNOWN_LIBRARIES = ("Stable-Baselines3", "CleanRL")
-_ONLY_IN_THE_REPORT = ("steps/s,", "ms, Ray with", "final return,", "verdict", "reason")
-_SOURCES = {"PyTorch": "PyTorch and Ray, run here", "Ray": "PyTorch and Ray, run here", "prl": "prl, run here"}
+_ONLY_IN_THE_REPORT = ("steps/s,", "ms, Ray with", "% of a round,", "final return,", "verdict", "reason")
+_SOURCES = {"PyTorch": "PyTorch and Ray", "Ray": "PyTorch and Ray"}
 _TITLES = {
     "speedup": "Speedup over one process",
     "convergence": "Convergence: environment steps until the return stays above -200",
-    "communication": "Communication in a training iteration (round) of distributed PPO, with 8 workers",
+    "communication": "Communication: milliseconds in each training iteration, with 8 workers",
 }
+_ROWS_ONLY_IN_THE_REPORT = {"speedup": "single-process PPO", "communication": "together"}
+_SHORT_HEADINGS = {"serial seconds": "serial, s", "time spent collecting": "collecting"}
+_SOURCE_LINK = re.compile(r"^\| \[([\w-]+)\]\(\.\./(\S+)\)", re.MULTILINE)
 _SEED_ROWS = ("serial", "all-reduce", "pipelined", "asynchronous", "Stable-Baselines3")
 
 
@@ -85,14 +96,43 @@ def quotable_figures(stored: Path) -> list[Measured]:
     return list(own_function(study, "quotable_figures")(study, run.records))
 
 
+def _bare(cell: str | Verdict) -> str | Verdict:
+    """A figure that failed a check keeps its interval, which has the mark."""
+    return cell.figure if isinstance(cell, WithBounds) and FAILED_CHECK not in cell else cell
+
+
+def _without_intervals(table: Table) -> Table:
+    return replace(table, rows=tuple(replace(row, cells=tuple(map(_bare, row.cells))) for row in table.rows))
+
+
+def algorithms_table(run: Material, manual_page: Path) -> Table:
+    """Each algorithm's speedups. Its name links to the same source file as in the manual's table."""
+    trainings, _ = trainings_of(run.study_of("algorithms.trainings"), run.records)
+    workers = max((cell.workers for training in trainings for cell in training.rows.values()), default=0)
+    table = _without_intervals(speedup_table(trainings, f"{workers} workers"))
+    sources = dict(_SOURCE_LINK.findall(manual_page.read_text(encoding="utf-8")))
+    rows = []
+    for training, row in zip(trainings, table.rows, strict=True):
+        rows.append(Row((Link(training.algorithm, sources[training.algorithm]), *row.cells[1:])))
+    columns = tuple(_SHORT_HEADINGS.get(column, column) for column in table.columns)
+    return replace(table, columns=columns, rows=tuple(rows))
+
+
+def seeds_table(stored: Path) -> Table:
+    """The steps to the target in the stored study of many seeds, beside the reported ones."""
+    declared = built_in_table(SEEDS_STUDY, f"{SEEDS_STUDY}.steps")
+    table = _without_intervals(filled_table(declared, load_records(stored / "records")))
+    columns = ("workers", "reported", "prl, mean", "prl, median", "seeds that got there")
+    return replace(table, title=_TITLES["convergence"], columns=columns)
+
+
 def document_table(table: Table) -> Table:
     """A source document's table, whose title says what was measured and whose headings say by whom."""
-    short = table.without(*_ONLY_IN_THE_REPORT)
+    short = _without_intervals(table.without(*_ONLY_IN_THE_REPORT))
     if table.id not in _TITLES:
         return short
-    if table.id == "communication":
-        # It has two units, which its headings must keep.
-        return replace(short, title=_TITLES[table.id])
+    omitted = _ROWS_ONLY_IN_THE_REPORT.get(table.id)
+    short = replace(short, rows=tuple(row for row in short.rows if row.cells[0] != omitted))
     sources = [column.rpartition(", ")[2] for column in short.columns]
     return replace(short, title=_TITLES[table.id], columns=tuple(_SOURCES.get(source, source) for source in sources))
 

@@ -22,7 +22,7 @@ def _inline(text: str) -> str:
         escaped = _SPECIAL.sub(r"\\\g<0>", part)
         marked += {"text": escaped, "bold": f"**{escaped}**", "code": f"`{part}`"}[style]
     if isinstance(text, Link):
-        anchor = "#" + re.sub(r"[^\w-]", "", text.anchor.lower()) if text.anchor else ""
+        anchor = "#" + re.sub(r"[^\w-]", "", text.anchor.lower().replace(" ", "-")) if text.anchor else ""
         return f"[{marked}]({text.file('.md')}{anchor})"
     return marked
 

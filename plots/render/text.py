@@ -12,7 +12,7 @@ _CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028\u2029]+")
 class Link(str):
     """A table cell or list item that leads to another page. `page` has no suffix, since each format has its own.
 
-    A page that exists only as Markdown is named with its suffix.
+    A page that exists only as Markdown is named with its suffix, and so is a C++ header.
     """
 
     page: str
@@ -24,7 +24,7 @@ class Link(str):
         return link
 
     def file(self, suffix: str) -> str:
-        return self.page if self.page.endswith(".md") else self.page + suffix
+        return self.page if self.page.endswith((".md", ".hpp")) else self.page + suffix
 
 
 def literal(text: object) -> str:

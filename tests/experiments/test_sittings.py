@@ -103,6 +103,13 @@ def test_stolen_time_counts_as_load(call, monkeypatch, capsys):
     assert "warning" in capsys.readouterr().err
 
 
+@pytest.mark.parametrize("seconds", [0.01, 10.0])
+def test_the_steal_of_even_a_short_timing_is_stored(call, monkeypatch, seconds):
+    monkeypatch.setattr(execution.LoadWatch, "load", lambda _: machine_load.Load(0.01, 0.07, 0.0, 2))
+    _, passes = call(STUDY, seconds=seconds)
+    assert {record["steal"] for records in passes for record in records} == {0.07}
+
+
 def test_one_disturbed_run_is_stored_without_a_warning(call, monkeypatch, capsys):
     shares = iter([0.6])
     monkeypatch.setattr(execution.LoadWatch, "load", lambda _: machine_load.Load(next(shares, 0.0), 0.0, 0.0, 2))

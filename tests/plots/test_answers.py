@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from plots.estimates.checks import bound_faults
-from plots.pages.answers import fastest_sentence, figures_sentence, tally_table, tally_text
+from plots.pages.answers import decidable_claims, fastest_sentence, figures_sentence, tally_table, tally_text
 from plots.pages.headline import Answered
 from plots.readme import with_tables
 from plots.render.blocks import Row, Table
@@ -74,6 +74,15 @@ def test_the_tally_counts_only_stated_claims_that_were_frozen_as_tested(tested, 
     kinds = {"D0.c1": Kind.CONFIRMED, "D0.c2": Kind.CONFIRMED, "D0.c3": Kind.REFUTED, "D4.f1": Kind.CONFIRMED}
     claims = [Judged(name, "", Verdict(kind), "", ()) for name, kind in kinds.items()]
     assert re.findall(r"\d+", tally_text(SimpleNamespace(claims=claims, tested=tested))) == ["3", "2", "1", *count]
+
+
+def test_the_tally_leaves_out_claims_that_no_data_could_decide():
+    # D0.c7 is refuted by an argument.
+    kinds = {"D0.c2": Kind.REFUTED, "D0.c7": Kind.REFUTED, "D4.c2": Kind.NOT_COMPARABLE, "D4.c3": Kind.INCONCLUSIVE}
+    claims = [Judged(name, "", Verdict(kind), "", ()) for name, kind in kinds.items()]
+    material = SimpleNamespace(claims=claims, tested=set(kinds))
+    assert [claim.id for claim in decidable_claims(material)] == ["D0.c2", "D4.c3"]
+    assert re.findall(r"\d+", tally_text(material))[-1] == "2"
 
 
 @pytest.mark.parametrize(("speedup", "fails"), [(1.05, False), (1.3, False), (2.0, True)])

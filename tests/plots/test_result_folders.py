@@ -22,6 +22,7 @@ from experiments.planning.study import EARLIER_FOLDER, load_studies
 from experiments.planning.task import Task
 from plots import difference
 from plots.pages.answers import stated_claims, tally_text
+from plots.pages.answers import decidable_claims
 from plots.pages.grid import grid_of
 from plots.pages.grid_answer import _rankings
 from plots.pages.headline import answered_tables, headline_tables, three_answers
@@ -30,7 +31,7 @@ from plots.pages.recommendation import recommendation
 from plots.pages.stopwatch import timed_trainings
 from plots.pages.study import StudyPage, study_page
 from plots.pages.unequal_cores import unequal_cores_note
-from plots.pages.verdict_table import reason_cell
+from plots.pages.verdict_table import figure_and_reason, reason_cell
 from plots.readme import README, REFERENCE, published_files, with_tables
 from plots.render.blocks import Paragraph
 from plots.render.formats import NOTHING
@@ -108,8 +109,26 @@ def test_the_readme_its_figure_and_the_manual_show_the_stored_results(reference,
 def test_the_readme_has_the_tables_of_the_reference(reference, monkeypatch):
     monkeypatch.setattr("plots.readme.gather", lambda _: reference)
     readme = README.read_text()
-    stale = re.sub(r"\[[\d.,]+, [\d.,]+\]", "[0, 0]", readme)
+    stale = re.sub(r"\| [\d.,]+ \|", "| 0 |", readme)
     assert stale != readme and with_tables(stale, REFERENCE / "records") == readme
+
+
+def test_a_cell_of_the_readme_has_no_interval_and_each_algorithm_links_to_its_source():
+    rows = [line for line in README.read_text().splitlines() if line.startswith("| ")]
+    assert not [row for row in rows if re.search(r"\d \[", row)]
+    (ppo,) = [row for row in rows if row.startswith("| [PPO]")]
+    assert (ROOT / re.search(r"\((.*?)\)", ppo)[1]).suffix == ".hpp"
+
+
+def test_every_verdict_that_measurements_decide_gives_its_figure(reference):
+    for claim in decidable_claims(reference):
+        figures = [row.figure for row in claim.evidence if row.n]
+        assert any(figure in figure_and_reason(claim) for figure in figures), claim.id
+
+
+def test_the_saving_of_steps_pairs_the_runs_of_each_seed(reference):
+    (claim,) = [claim for claim in reference.claims if claim.id == "D4.c3"]
+    assert claim.evidence[0].bounds.estimate.estimator == "paired_difference"
 
 
 @pytest.fixture(scope="module")

@@ -69,6 +69,15 @@ def test_rivals_that_tie_are_named_together_and_none_is_named_while_the_baseline
     assert named_as_best(records) == []
 
 
+def test_a_tie_quotes_the_speedup_of_the_mode_that_it_recommends():
+    _, records = study_and_records(PAIR)
+    change(records, "serial", steps_per_second=10_000, seconds={})
+    change(records, "threads", steps_per_second=18_000, seconds={})
+    change(records, "mpi", steps_per_second=18_300, seconds={})
+    sentence = answer(groups_of(records, "mine"))[0]
+    assert "1.80" in sentence and "1.83" not in sentence
+
+
 def test_the_answer_names_a_higher_speedup_that_is_not_ranked():
     _, records = study_and_records(PAIR, seeds=3)
     change(records, "threads", steps_per_second=9_250, seconds={})

@@ -75,7 +75,8 @@ def speed_sentences(group: Group) -> Iterator[str]:
             speed += " under an emulated cost"
         if (factor := work_factor(cell, baseline)) != 1:
             speed += f", but with {number(factor, 2)} times as many updates per step"
-        link = ", at" if unbeaten(race) == (cell.name,) else f"; {literal(cell.title)} ran at"
+        is_chosen_of_tie = len(unbeaten(race)) > 1 and cell.name == race.simplest and not why_undecided(race)
+        link = ", at" if is_chosen_of_tie or unbeaten(race) == (cell.name,) else f"; {literal(cell.title)} ran at"
         sentence = f"{_outcome(group, race, 'ran faster than')}{link} {speed}{_unranked(group, race)}."
         if race.ahead and not why_undecided(race):
             sentence += " " + ahead_sentence(titles([group.known[race.ahead]]))

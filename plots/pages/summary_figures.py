@@ -1,0 +1,55 @@
+"""Figures that the README's sentences quote, although no study estimates them. Each has an id like an estimate."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Mapping
+from pathlib import Path
+
+from plots.estimates.measured import Measured
+from plots.pages.answers import amended_counts, decidable_claims, stated_claims
+from plots.verdicts import Kind
+from plots.verdicts.amendments import Amendments
+from plots.verdicts.material import Material
+
+# The package `benchmarks` computes these, and builds on this one. They are therefore read from its page.
+_ON_THE_PAGE_OF_PARTS = {
+    "message between threads": r"message takes ([\d.]+) µs with threads",
+    "message between ranks": r"message takes .*? ([\d.]+) µs with MPI",
+    "least lead over the plain PPO": r"prl is (?:about )?([\d.]+).* times as fast as `examples/plain_ppo`",
+}
+
+
+def _as_estimates(figures: Mapping[str, float]) -> list[Measured]:
+    return [Measured(value, value, value, 1, id=name) for name, value in figures.items()]
+
+
+def figures_of_run(run: Material, amendments: Amendments) -> list[Measured]:
+    """The counts of verdicts, and the milliseconds for which each program's emulated steps sleep."""
+    decidable = decidable_claims(run)
+    verdicts = Counter(claim.verdict.kind for claim in decidable)
+    amended, changed = amended_counts(run.claims, amendments)
+    figures = {
+        "claims": len(stated_claims(run.claims)),
+        "decidable claims": len(decidable),
+        "confirmed claims": verdicts[Kind.CONFIRMED],
+        "refuted claims": verdicts[Kind.REFUTED],
+        "amended claims": amended,
+        "verdicts changed by amendments": changed,
+        "sleep in prl": 1e3 * run.records.calibration["step_cost_seconds"],
+        "sleep in Ray": 1e3 * run.records.calibration["design_step_cost_seconds"],
+    }
+    return _as_estimates(figures)
+
+
+def figures_of_parts(page: Path) -> list[Measured]:
+    """Raises ValueError if the page lacks one of them."""
+    text = page.read_text(encoding="utf-8")
+    figures = {}
+    for name, pattern in _ON_THE_PAGE_OF_PARTS.items():
+        found = re.search(pattern, text)
+        if not found:
+            raise ValueError(f"{page.name} does not give the {name}: draw it from a whole run of the parts")
+        figures[name] = float(found[1])
+    return _as_estimates(figures)
