@@ -12,8 +12,9 @@ import sys
 from pathlib import Path
 
 from experiments import freeze
-from experiments.planning.quick import SEEDS_STUDY
+from experiments.planning.quick import ALGORITHMS_STUDY, SEEDS_STUDY
 from experiments.running.freshness import read_json, write_whole
+from plots.estimates.declared import built_in_studies
 from plots.pages import front_page, manual, quick
 from plots.pages.answers import tally_table, tally_text
 from plots.pages.headline import answered_tables
@@ -23,6 +24,7 @@ from plots.pages.standard import whole_runs
 from plots.pages.summary_figures import figures_of_parts, figures_of_run
 from plots.render.blocks import Block, Paragraph
 from plots.render.markdown import render_markdown
+from plots.studies import own_function
 from plots.verdicts.amendments import Amendments, amendments_of
 from plots.verdicts.material import Material
 from plots.verdicts.material import gather as gather
@@ -69,7 +71,9 @@ def document_parts(reference: Material) -> dict[str, str]:
     parts = {"text: tally": part_text(Paragraph(tally_text(reference)))}
     for answered in answered_tables(reference):
         parts[f"short: {answered.table.id}"] = part_text(front_page.document_table(answered.table))
-    parts["short: algorithms"] = part_text(front_page.algorithms_table(reference, ROOT / "docs/algorithms.md"))
+    tables_of_study = own_function(built_in_studies()[ALGORITHMS_STUDY], "readme_tables")
+    for name, table in tables_of_study(reference.records).items():
+        parts[f"short: {name}"] = part_text(front_page.algorithms_table(table, ROOT / "docs/algorithms.md"))
     return parts
 
 

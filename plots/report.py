@@ -147,7 +147,8 @@ def _drawn_study(
 
 
 def _write_all(
-    material: Material, output: Path, with_claims: bool, print_only: list[str], print_claims: bool, latex: bool
+    material: Material, output: Path, with_claims: bool, print_only: list[str], print_claims: bool, latex: bool,
+    may_fork: bool = False,
 ) -> str:
     amendments = amendments_of(material)
     # This page computes all estimates, which the processes below then inherit.
@@ -155,7 +156,8 @@ def _write_all(
     jobs = [partial(_drawn_study, material, amendments, study, output, latex) for study in material.studies]
     figures: dict[str, Figure] = {}
     study_texts = {}
-    for study, (study_files, study_figures, text) in zip(material.studies, results_of_jobs(jobs), strict=True):
+    drawn = results_of_jobs(jobs) if may_fork else [job() for job in jobs]
+    for study, (study_files, study_figures, text) in zip(material.studies, drawn, strict=True):
         files |= study_files
         figures |= study_figures
         study_texts[study.name] = text
@@ -258,8 +260,12 @@ def write_report(
     print_only: Sequence[str] = (),
     latex: bool = False,
     print_claims: bool = False,
+    may_fork: bool = False,
 ) -> str:
-    """Writes the report of the records in `records` into `output`; returns its tables for a terminal."""
+    """Writes the report of the records in `records` into `output`; returns its tables for a terminal.
+
+    With `may_fork`, forked processes draw the studies' pages on several cores.
+    """
     plan = plan_in(records)
     if is_quick(plan):
         if only:
@@ -272,7 +278,7 @@ def write_report(
         # Their records are read when a page asks for them, so archives stay unpacked until the end.
         with unpacked(records_in(records)) as folder:
             return _write_chosen(gather(folder, chosen), output, printed, latex)
-    return _write_all(gather(records), output, with_claims, printed, print_claims, latex)
+    return _write_all(gather(records), output, with_claims, printed, print_claims, latex, may_fork)
 
 
 def open_claims(records: Path) -> dict[str, list[str]]:
@@ -293,7 +299,7 @@ def _run(options: argparse.Namespace) -> str:
         if len(options.folders) > 1:
             return write_comparison(options.folders, options.output, options.only, latex)
         choices = {"only": options.only, "print_only": options.print_only, "print_claims": options.claims}
-        return write_report(options.records, options.output, not options.tables_only, latex=latex, **choices)
+        return write_report(options.records, options.output, not options.tables_only, latex=latex, may_fork=True, **choices)
 
 
 def _own_declarations(options: argparse.Namespace) -> list[Declaration]:

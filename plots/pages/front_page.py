@@ -24,8 +24,6 @@ from plots.render.blocks import Figure, Row, Table
 from plots.render.cells import WithBounds
 from plots.render.text import Link
 from plots.studies import own_function
-from plots.studies.algorithms.tables import speedup_table
-from plots.studies.algorithms.trainings import trainings_of
 from plots.tables.declared import filled_table
 from plots.verdicts import Verdict
 from plots.verdicts.material import Material, gather
@@ -105,15 +103,13 @@ def _without_intervals(table: Table) -> Table:
     return replace(table, rows=tuple(replace(row, cells=tuple(map(_bare, row.cells))) for row in table.rows))
 
 
-def algorithms_table(run: Material, manual_page: Path) -> Table:
-    """Each algorithm's speedups. Its name links to the same source file as in the manual's table."""
-    trainings, _ = trainings_of(run.study_of("algorithms.trainings"), run.records)
-    workers = max((cell.workers for training in trainings for cell in training.rows.values()), default=0)
-    table = _without_intervals(speedup_table(trainings, f"{workers} workers"))
+def algorithms_table(table: Table, manual_page: Path) -> Table:
+    """The short form of a table of algorithms. Each name links to the same source file as in the manual's table."""
     sources = dict(_SOURCE_LINK.findall(manual_page.read_text(encoding="utf-8")))
     rows = []
-    for training, row in zip(trainings, table.rows, strict=True):
-        rows.append(Row((Link(training.algorithm, sources[training.algorithm]), *row.cells[1:])))
+    for row in _without_intervals(table).rows:
+        algorithm = str(row.cells[0])
+        rows.append(Row((Link(algorithm, sources[algorithm]), *row.cells[1:])))
     columns = tuple(_SHORT_HEADINGS.get(column, column) for column in table.columns)
     return replace(table, columns=columns, rows=tuple(rows))
 

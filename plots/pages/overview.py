@@ -11,7 +11,7 @@ from experiments.planning.study import Study, built_in_studies
 from plots.pages import stopwatch
 from plots.pages.answers import amended_link, failed_check_warnings, opening, stated_claims, tally_table, tally_text
 from plots.pages.grid_answer import GRID_TITLE, answer_blocks
-from plots.pages.headline import answered_tables, brief, document_blocks, three_answers
+from plots.pages.headline import answered_tables, brief, document_blocks
 from plots.pages.verdict_table import figure_and_reason, verdict_cell
 from plots.render.blocks import Block, Bullets, Figure, FilesOnly, Heading, Paragraph, Row, Table
 from plots.render.text import Link, literal
@@ -65,7 +65,8 @@ def _claim_blocks(material: Material, amendments: Amendments) -> list[Block]:
     rows = tuple(row for table in tables for row in table.rows)
     claims = Table("claims", f"The claims of these documents: {documents}", tables[0].columns, rows)
     files = FilesOnly("", (tally_table(material.claims, amendments), *tables))
-    return [Heading(2, "Claims"), *_with_legend([claims]), files]
+    tally = [Paragraph(tally_text(material)), Paragraph(amended_link(material.claims, amendments))]
+    return [Heading(2, "Claims"), *tally, *_with_legend([claims]), files]
 
 
 def _title(study: Study) -> str:
@@ -141,10 +142,6 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         *failed,
         *map(Paragraph, failed_check_warnings(material)),
         Bullets(tuple(links)),
-        Heading(2, "The source documents in brief"),
-        three_answers(tables),
-        Paragraph(tally_text(material)),
-        Paragraph(amended_link(material.claims, amendments)),
         *document_blocks(tables, figures),
         *_claim_blocks(material, amendments),
         *_evidence_blocks(material),

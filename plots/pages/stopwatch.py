@@ -11,7 +11,7 @@ from plots.estimates.declared import built_in_table
 from plots.pages.not_run import without_empty_rows
 from plots.pages.phase_bars import phases_figure
 from plots.pages.settings import steal_sentences
-from plots.pages.standard import whole_runs
+from plots.pages.standard import copies, whole_runs
 from plots.pages.standard.groups import Group, groups_of
 from plots.pages.standard.stopwatch import returns_figure
 from plots.pages.stored import stored_link
@@ -60,15 +60,16 @@ def page_blocks(groups: list[Group]) -> list[Block]:
     """Each training's answer, and the first training's bars and table with its command."""
     if not groups:
         return []
-    first, *others = groups
+    first = groups[0]
     steal = steal_sentences(first.records, (cell.name for cell in first.measured))
-    answer = " ".join([_answer(first), *whole_runs.fastest_sentences(first), *steal])
+    remarks = " ".join([*whole_runs.fastest_sentences(first), *copies.sentences(first), *steal])
     table = whole_runs.table(first)
     winner = [cell.name for cell in whole_runs.ranked_rows(first)[:1]]
     rows = tuple(replace(row, strong=cell.name in winner) for cell, row in zip(first.cells, table.rows, strict=True))
     return [
         phases_figure(first),
-        Answer((answer, *map(_answer, others))),
+        Answer(tuple(map(_answer, groups))),
+        *([Paragraph(remarks)] if remarks else []),
         replace(table, rows=rows),
         whole_runs.command(first),
         FilesOnly("", (returns_figure(groups),)),
@@ -99,5 +100,6 @@ def screen_blocks(groups: list[Group]) -> list[Block]:
     if not groups:
         return []
     first, *others = groups
-    blocks: list[Block] = [Paragraph(_answer(first)), whole_runs.table(first), whole_runs.command(first)]
+    answer = " ".join([_answer(first), *copies.sentences(first)])
+    blocks: list[Block] = [Paragraph(answer), whole_runs.table(first), whole_runs.command(first)]
     return blocks + [Paragraph(_answer(group)) for group in others]

@@ -42,6 +42,9 @@ def test_the_exported_speeds_have_the_ratios_of_the_table_and_stale_modes_are_ma
         schedule = records.runs[next(iter(by_task.values())).subject][1]["configuration"]["schedule"]
         assert ("(s" in row.cells[0]) == (schedule != "lock-step"), mode
         for task, cell in zip(grid.serial_speeds, row.cells[1:], strict=True):
+            if task not in by_task:
+                assert not re.search(r"\d", cell)
+                continue
             speedup, low, high = map(float, re.findall(r"[\d.]+", cell)[:3])
             assert speeds[task, mode] / speeds[task, "serial"] == pytest.approx(speedup, abs=0.006)
             assert low <= speedup <= high

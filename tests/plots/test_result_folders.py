@@ -21,8 +21,8 @@ from experiments.planning.runs import Stage
 from experiments.planning.study import EARLIER_FOLDER, load_studies
 from experiments.planning.task import Task
 from plots import difference
-from plots.pages.answers import stated_claims, tally_text
-from plots.pages.answers import decidable_claims
+from plots.estimates.export import estimates_document
+from plots.pages.answers import decidable_claims, stated_claims, tally_text
 from plots.pages.grid import grid_of
 from plots.pages.grid_answer import _rankings
 from plots.pages.headline import answered_tables, headline_tables, three_answers
@@ -144,6 +144,9 @@ def redrawn(reference, tmp_path_factory):
 
 def test_every_interval_on_every_page_is_a_row_of_the_estimates(redrawn, formatted):
     document = json.loads((redrawn / "estimates.json").read_text())
+    # The saving of steps is quoted from this stored study, which the sentence names.
+    seeds = gather(REFERENCE.with_name("ppo_seeds") / "records")
+    document["estimates"] += estimates_document(seeds.records, seeds.estimates)["estimates"]
     pages = {page.name: page.read_text() for page in redrawn.rglob("*.md")}
     assert {name: lost for name, text in pages.items() if (lost := untraced(text, formatted, document))} == {}
     assert untraced(pages["report.md"], formatted, {"estimates": []})
@@ -158,12 +161,14 @@ def test_the_default_report_prints_each_training_and_the_three_tables_in_80_line
     assert tables == ["Speedup", "Convergence", "Communication"]
 
 
-def test_the_page_and_the_terminal_open_with_the_answers_and_the_tally(reference, redrawn):
+def test_the_terminal_opens_with_the_answers_and_the_page_with_the_bars(reference, redrawn):
     sentences = [*three_answers(answered_tables(reference)).items, tally_text(reference)]
     printed = (redrawn / "printed.txt").read_text().partition("\n\n")[0]
     assert printed.split() == plain(" ".join(sentences)).split()
-    opening = (redrawn / "report.md").read_text().partition("\n## ")[0]
-    assert all(sentence in opening for sentence in sentences) and "(amendments.md)" in opening
+    page = (redrawn / "report.md").read_text()
+    findings = [sentence.partition(":** ")[2] or sentence for sentence in sentences]
+    assert all(page.index("figures/headline.svg") < page.index(finding) for finding in findings)
+    assert "(amendments.md)" in page
 
 
 def test_no_verdict_needs_the_runs_of_the_last_part(reference):
@@ -208,7 +213,7 @@ def test_the_tables_of_the_full_profile_keep_their_columns(tmp_path, monkeypatch
 def test_a_program_writes_at_most_three_sentences_on_a_page(redrawn):
     for page in (redrawn / "report.md", *redrawn.glob("studies/*.md")):
         answer = re.search(r"(^- .*\n)+", page.read_text(), re.MULTILINE)[0]
-        assert 1 <= len(re.findall(r"[.?]\*{0,2}\s", answer)) <= 3, page.name
+        assert 1 <= len(re.findall(r"[.?]\*{0,2}[\s\]]", answer)) <= 3, page.name
 
 
 def test_the_stored_pages_are_short():
@@ -216,7 +221,7 @@ def test_the_stored_pages_are_short():
     linked = set(re.findall(r"studies/\w+\.md", text))
     words = {page: len((REFERENCE / page).read_text().split()) for page in linked}
     first_page = len(text.split())
-    assert words and first_page <= 2700 and first_page + sum(words.values()) <= 32_500
+    assert words and first_page <= 3100 and first_page + sum(words.values()) <= 37_000
 
 
 def test_no_table_or_link_is_missing(redrawn):

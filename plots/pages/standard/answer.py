@@ -8,7 +8,7 @@ from dataclasses import replace
 from experiments.planning.page import MOST_FINDINGS
 from plots.estimates.fastest import Fastest
 from plots.estimates.losses import losses_in
-from plots.pages.standard import whole_runs
+from plots.pages.standard import copies, whole_runs
 from plots.pages.standard.groups import Cell, Group, unbeaten, why_undecided, work_factor
 from plots.pages.standard.losses import largest_loss_words, largest_losses
 from plots.pages.standard.notes import listed, titles
@@ -130,6 +130,8 @@ def learning_sentences(group: Group) -> Iterator[str]:
 
 def _time_sentences(group: Group) -> Iterator[str]:
     """A sentence on the largest overhead of the highest valid speedup, or else on the baseline's time by phase."""
+    if group.times_whole_runs:
+        yield from copies.sentences(group)
     sound = [cell for cell in group.with_losses if not cell.oversubscribed and not cell.estimates["speedup"].faults]
     if sound:
         cell = max(sound, key=lambda cell: cell.estimates["speedup"].value)

@@ -14,7 +14,7 @@ from experiments.criteria.quantities import evaluation_returns, evaluation_times
 from plots.estimates.measured import Measured
 from plots.figures.canvas import open_canvas, plain_ticks
 from plots.figures.drawing import GREY, legend_label
-from plots.pages.standard import whole_runs
+from plots.pages.standard import copies, whole_runs
 from plots.pages.standard.figures import cell_colours, line_looks
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
@@ -176,7 +176,7 @@ def blocks(groups: Sequence[Group]) -> list[Block]:
         notes = list(whole_runs.METHOD)
         for group in in_turns:
             made += [whole_runs.table(group), whole_runs.command(group)]
-            notes += whole_runs.digest_sentences(group)
+            notes += [*copies.sentences(group), *whole_runs.digest_sentences(group)]
         made.append(MethodNotes(tuple(notes)))
     if of_seeds := [group for group in groups if not group.times_whole_runs]:
         made += [table for part in _TABLES for table in _table(of_seeds, part)]

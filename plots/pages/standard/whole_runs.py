@@ -10,7 +10,6 @@ from typing import Any
 from experiments.criteria.quantities import QUANTITIES
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
-from plots.pages.standard import copies
 from plots.pages.standard.gpu_context import small_network_sentences
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.notes import listed
@@ -235,7 +234,7 @@ def gpu_sentences(group: Group) -> Iterator[str]:
 
 
 def sentence(group: Group) -> str:
-    return " ".join([_speedup_sentence(group), *copies.sentences(group), *gpu_sentences(group)])
+    return " ".join([_speedup_sentence(group), *gpu_sentences(group)])
 
 
 def _speedup_sentence(group: Group) -> str:

@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from experiments.criteria.documents import Documents
+from experiments.planning.quick import ALGORITHMS_STUDY
 from experiments.planning.study import Study
+from plots.estimates.declared import built_in_studies
 from plots.pages.standard import copies, whole_runs
 from plots.pages.standard.groups import load_warning
 from plots.pages.standard.notes import listed
 from plots.records import RecordSet
-from plots.render.blocks import Answer, Block, Caveat, Heading, Paragraph
+from plots.render.blocks import Answer, Block, Caveat, Heading, Paragraph, Table
 from plots.render.formats import percent
 from plots.studies import Stated
 from plots.studies.algorithms import figures, tables
@@ -31,8 +33,6 @@ def _range_sentence(subject: str, trainings: Sequence[Training], modes: Sequence
 def _sentences(trainings: Sequence[Training]) -> Iterator[str]:
     yield from _range_sentence("The speedups of threads, processes and MPI ranged", trainings, ROLLOUT_MODES)
     yield from _range_sentence("Those of `--workers auto` ranged", trainings, ["auto"])
-    for training in trainings:
-        yield from copies.sentences(training.group)
     compared = [training for training in trainings if len(training.rows.keys() - {"gpu"}) > 1]
     same = sum(len(training.digests) == 1 for training in compared)
     yield f"In {same} of {len(compared)} trainings, all timed CPU modes ended with bitwise the same weights."
@@ -56,18 +56,30 @@ def _planned(records: RecordSet) -> set[str]:
     return {run["cell"] for run in records.plan["runs"]}
 
 
+def _worker_counts(trainings: Sequence[Training]) -> list[int]:
+    rows = [cell for training in trainings for mode, cell in training.rows.items() if mode in ROLLOUT_MODES]
+    return sorted({cell.workers for cell in rows})
+
+
+def _workers_text(trainings: Sequence[Training]) -> str:
+    return f"{' or '.join(map(str, _worker_counts(trainings))) or 'no'} workers"
+
+
+def readme_tables(records: RecordSet) -> dict[str, Table]:
+    trainings, _ = trainings_of(built_in_studies()[ALGORITHMS_STUDY], records)
+    return {ALGORITHMS_STUDY: tables.speedup_table(trainings, _workers_text(trainings))}
+
+
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:
     trainings, absent = trainings_of(study, records)
     if not any(training.group.study == study.name for training in trainings):
         return []
-    counts = {cell.workers for training in trainings for mode, cell in training.rows.items() if mode in ROLLOUT_MODES}
-    workers = " or ".join(map(str, sorted(counts))) or "no"
     gains = [gain.value for training in trainings if (gain := copies.gain(training.group))]
     made: list[Block] = [
         Answer(tuple(_sentences(trainings))),
         *map(Caveat, _caveats(trainings, absent, records)),
-        figures.speedup_figure(trainings, sorted(counts), gains[0] if gains else None),
-        tables.speedup_table(trainings, f"{workers} workers on {records.usable_cores} cores"),
+        figures.speedup_figure(trainings, _worker_counts(trainings), gains[0] if gains else None),
+        tables.speedup_table(trainings, f"{_workers_text(trainings)} on {records.usable_cores} cores"),
         tables.convergence_table(trainings, records),
         figures.curves_figure(trainings),
         tables.communication_table(trainings, records),

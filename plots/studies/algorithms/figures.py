@@ -89,7 +89,7 @@ def _draw_speedups(trainings: Sequence[Training], workers: list[int], copies_gai
             axes.plot(curve, 1 / (1 - curve + curve / count), dashes, color=colour, linewidth=1.4, label=limit)
         axes.axhline(1, color=GREY, linewidth=1)
         if copies_gain:
-            machine = "what the cores give to separate serial runs of PPO"
+            machine = f"what the cores give to separate serial runs of PPO ({copies_gain:.2f})"
             axes.axhline(copies_gain, color=GREY, linestyle="--", linewidth=1.4, label=machine)
         axes.set(xlim=(-0.03, 1.15 if wide else 1.25), ylabel="measured speedup over the serial run")
         axes.set_xlabel("share of the serial run that is spent collecting")

@@ -121,9 +121,9 @@ def speeds(experiments: Experiments, documents: Documents, records: RecordSet, n
     answered = replace(answered, fitted=tuple(tenths(amdahl.speedup(row["workers"], share)) for row in theirs))
     finding = sentences.speedup_finding(audit, documents, timing, theirs[-1]["workers"])
     if name == "scaling":
-        return replace(answered, finding=finding, drawing="speedup", omits=("steps/s",))
-    finding = f"{finding} {sentences.real_steps_sentence(timing)}".strip()
-    limit = sentences.speedup_limit(timing, theirs[-1]["workers"])
+        limit = sentences.scaling_limit(timing, theirs[-1]["workers"])
+        return replace(answered, finding=finding, limit=limit, drawing="speedup", omits=("steps/s",))
+    limit = f"{sentences.real_steps_sentence(timing)} {sentences.speedup_limit(timing, theirs[-1]['workers'])}".strip()
     notes = (_PROGRAMS,) if "speedup, PyTorch" in table.columns else ()
     return replace(answered, finding=finding, limit=limit, notes=notes)
 

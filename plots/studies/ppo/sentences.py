@@ -51,6 +51,11 @@ def speedup_limit(timing: Timing, workers: int) -> str:
     return " ".join(sentences)
 
 
+def scaling_limit(timing: Timing, workers: int) -> str:
+    cores = timing.records.usable_cores
+    return f"Up to {workers} workers share {cores} {'core' if cores == 1 else 'cores'}." if workers > cores else ""
+
+
 def scaling_finding(audit: Experiment, documents: Documents) -> str:
     share = fitted_share(audit, documents)
     reported = reported_speedups(documents)
@@ -70,7 +75,7 @@ def convergence_finding(saving: Estimate | None, reported: float, is_stored: boo
         return f"The reported saving of {whole(reported)} steps has no valid measurement here."
     beside = _BESIDE_REPORTED.get(judge_above(saving, reported).kind, "which does not rule out")
     steps = inline(whole(saving.value), whole_interval(saving))
-    seeds = f"a stored study's {saving.n} seeds" if is_stored else f"{saving.n} seeds"
+    seeds = f"the {saving.n} seeds of the stored study `ppo_seeds`" if is_stored else f"{saving.n} seeds"
     opening = f"Over {seeds}, the mean saving with four workers"
     if judge_above(saving, 0).kind is Kind.INCONCLUSIVE:
         opening = f"Over {seeds}, four workers saved no measurable number of steps: the mean saving"
@@ -81,7 +86,10 @@ def convergence_limit(saving: Estimate | None) -> str:
     text = "The result holds for our choice of the settings that the document leaves open."
     if saving := sound(saving):
         steps = inline(whole(saving.value), whole_interval(saving))
-        return f"The table has the medians of this run's {saving.n} seeds, whose mean saving is {steps} steps. {text}"
+        own = f"The table has the medians of this run's {saving.n} seeds, whose mean saving is {steps} steps"
+        if judge_above(saving, 0).kind is Kind.INCONCLUSIVE:
+            own += ", and may be none"
+        return f"{own}. {text}"
     return text
 
 
