@@ -160,9 +160,16 @@ void multiply_rows(const Product& p, bool continued, int row, int column = 0) {
   }
 }
 
+// Without AVX-512's many registers, g++ spills the tiles' operands if it inlines this into the loops over panels.
+#ifdef __AVX512F__
+#define PRL_ROWS_INLINING
+#else
+#define PRL_ROWS_INLINING [[gnu::noinline]]
+#endif
+
 // Tiles of kTileRows rows from `row` on, and one of those that are left.
 template <typename Product>
-void multiply_all_rows(const Product& p, bool continued, int row = 0) {
+PRL_ROWS_INLINING void multiply_all_rows(const Product& p, bool continued, int row = 0) {
   using Rows = void (*)(const Product&, bool, int, int);
   constexpr std::array<Rows, 6> kRemaining{nullptr,          multiply_rows<1>, multiply_rows<2>,
                                            multiply_rows<3>, multiply_rows<4>, multiply_rows<5>};
