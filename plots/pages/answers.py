@@ -57,9 +57,9 @@ def tally_text(material: Material) -> str:
     stated = stated_claims(material.claims)
     decidable = decidable_claims(material)
     count = "all" if len(decidable) == len(stated) else len(decidable)
-    sentences = [f"**Measurements could decide {count} of the documents' {len(stated)} claims.**"]
+    sentences = [f"**Our measurements can test {count} of the documents' {len(stated)} claims.**"]
     if decidable:
-        sentences.append(f"The verdicts are {_counts_text(decidable)}.")
+        sentences.append(f"Their verdicts are {_counts_text(decidable)}.")
     if others := [claim for claim in stated if claim not in decidable]:
         sentences.append(f"The others are {_counts_text(others).replace('refuted', 'refuted by argument')}.")
     if tested := sum(claim.id in material.tested for claim in decidable):

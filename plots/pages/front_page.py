@@ -118,7 +118,7 @@ def seeds_table(stored: Path) -> Table:
     """The steps to the target in the stored study of many seeds, beside the reported ones."""
     declared = built_in_table(SEEDS_STUDY, f"{SEEDS_STUDY}.steps")
     table = _without_intervals(filled_table(declared, load_records(stored / "records")))
-    columns = ("workers", "reported", "prl, mean", "prl, median", "seeds that got there")
+    columns = ("environments", "reported", "prl, mean", "prl, median", "seeds that got there")
     return replace(table, title=_TITLES["convergence"], columns=columns)
 
 

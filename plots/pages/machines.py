@@ -40,15 +40,13 @@ _TITLE = "Scaling on several machines"
 
 
 def _named_machines(by_folder: dict[str, RecordSet]) -> list[Machine]:
-    """Names each run by its CPU, and adds its folder where several runs have that CPU."""
+    """Names each run by its CPU, and adds its place among the arguments where several runs have that CPU."""
     cpus = [cpu_name(records) for records in by_folder.values()]
     if len(set(cpus)) == 1 and not any(map(headline_of, by_folder.values())):
         # These are runs of a study on one kind of machine, so its name would only widen every row.
         return [Machine(folder, records, folder) for folder, records in by_folder.items()]
-    return [
-        Machine(cpu if cpus.count(cpu) == 1 else f"{cpu} ({folder})", records, folder)
-        for cpu, (folder, records) in zip(cpus, by_folder.items(), strict=True)
-    ]
+    names = [cpu if cpus.count(cpu) == 1 else f"{cpu}, run {number}" for number, cpu in enumerate(cpus, 1)]
+    return [Machine(name, by_folder[folder], folder) for name, folder in zip(names, by_folder, strict=True)]
 
 
 def _machines_table(machines: Sequence[Machine]) -> Table:
@@ -59,7 +57,9 @@ def _machines_table(machines: Sequence[Machine]) -> Table:
         build = (records.plan["build"].get(key, NOTHING) for key in ("instruction_set", "commit"))
         rows.append(Row(tuple(map(literal, (machine.folder, *hardware, *build, records.profile["name"])))))
     columns = ("machine", "CPU", "cores", "instruction set", "commit", "profile")
-    return Table("machines", "The result folders and their machines", columns, tuple(rows), frozenset({2}))
+    data = Table("machines", "The runs and their machines", columns, tuple(rows), frozenset({2}))
+    numbered = tuple(Row((str(number), *row.cells)) for number, row in enumerate(rows, 1))
+    return replace(data, columns=("run", "folder", *columns[1:]), rows=numbered, numeric=frozenset({0, 3}), data=data)
 
 
 def _speedup_table(workload: Workload) -> Table:
@@ -132,7 +132,7 @@ def _headline_blocks(machines: Sequence[Machine]) -> list[Block]:
     if not headlines:
         return []
     lacking = [machine for machine in machines if machine.name not in headlines]
-    notes = [f"The run on {machine.name} did not time the training that is ranked here." for machine in lacking]
+    notes = [f"The run '{machine.folder}' has no row, because it did not time this training." for machine in lacking]
     rows = [(machine.folder, headlines[machine.name]) for machine in machines if machine.name in headlines]
     paragraphs = [Paragraph(literal(" ".join(notes)))] if notes else []
     return [*paragraphs, ranking_table(rows, {machine.folder: machine.name for machine in machines})]

@@ -108,7 +108,7 @@ def test_the_comparison_of_machines_begins_with_the_fastest_headline(records, tm
 
 def test_a_run_without_a_headline_does_not_borrow_one(records):
     lacking = replace(load_records(STOPWATCH), runs={})
-    note, table = machines._headline_blocks([Machine("timed", records), Machine("lacking", lacking)])
+    note, table = machines._headline_blocks([Machine("timed", records), Machine("a CPU", lacking, "lacking")])
     assert len(table.rows) == 1 and "lacking" in note.text
 
 

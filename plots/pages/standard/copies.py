@@ -44,4 +44,4 @@ def sentences(group: Group, brief: bool = False) -> Iterator[str]:
         yield f"{text}."
         return
     pace = hundredths_with_interval(slowest)
-    yield f"{text}, or {pace} at the pace of each turn's slowest run, which a synchronous mode has to wait for."
+    yield f"{text}, or {pace} at the pace of the slowest one, for which a synchronous mode has to wait."

@@ -86,9 +86,9 @@ def convergence_limit(saving: Estimate | None) -> str:
     text = "The result holds for our choice of the settings that the document leaves open."
     if saving := sound(saving):
         steps = inline(whole(saving.value), whole_interval(saving))
-        own = f"The table has the medians of this run's {saving.n} seeds, whose mean saving is {steps} steps"
+        own = f"The table has the medians of this run's {saving.n} seeds. Their mean saving is {steps} steps"
         if judge_above(saving, 0).kind is Kind.INCONCLUSIVE:
-            own += ", and may be none"
+            own += ", which is too uncertain to tell a small saving from none"
         return f"{own}. {text}"
     return text
 
