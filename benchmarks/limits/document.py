@@ -43,7 +43,8 @@ class Limits:
 
     def write(self, path: Path) -> None:
         path.parent.mkdir(parents=True, exist_ok=True)
-        write_json(path, {"kind": KIND, "schema_version": SCHEMA_VERSION, **asdict(self)})
+        known = {name: value for name, value in asdict(self).items() if value is not None}
+        write_json(path, {"kind": KIND, "schema_version": SCHEMA_VERSION, **known})
 
 
 def samples_of(results: Sequence[dict[str, Any]]) -> dict[str, Sample]:

@@ -21,7 +21,6 @@ from experiments.planning.runs import Stage
 from experiments.planning.study import EARLIER_FOLDER, load_studies
 from experiments.planning.task import Task
 from plots import difference
-from plots.estimates.export import estimates_document
 from plots.pages.answers import decidable_claims, stated_claims, tally_text
 from plots.pages.grid import grid_of
 from plots.pages.grid_answer import _rankings
@@ -144,9 +143,6 @@ def redrawn(reference, tmp_path_factory):
 
 def test_every_interval_on_every_page_is_a_row_of_the_estimates(redrawn, formatted):
     document = json.loads((redrawn / "estimates.json").read_text())
-    # The saving of steps is quoted from this stored study, which the sentence names.
-    seeds = gather(REFERENCE.with_name("ppo_seeds") / "records")
-    document["estimates"] += estimates_document(seeds.records, seeds.estimates)["estimates"]
     pages = {page.name: page.read_text() for page in redrawn.rglob("*.md")}
     assert {name: lost for name, text in pages.items() if (lost := untraced(text, formatted, document))} == {}
     assert untraced(pages["report.md"], formatted, {"estimates": []})

@@ -3,9 +3,13 @@
 import re
 from collections import defaultdict
 from contextlib import contextmanager
+from functools import cache
 from unittest import mock
 
+from plots.estimates.export import estimates_document
+from plots.records.stored import STORED
 from plots.render import formats
+from plots.verdicts.material import gather
 
 _END = r"(?:> )?-?(?:[\d,.]+|∞)"
 _INTERVAL = re.compile(rf"\[{_END}(?:,| to) {_END}\]")
@@ -36,9 +40,16 @@ def _is_exported(estimate, exported):
     return all(stored is None or abs(stored - shown) <= 1e-9 * abs(stored) for stored, shown in ends)
 
 
+@cache
+def _estimates_of_stored_seeds():
+    """Every report quotes the saving of steps from this stored study, and names it."""
+    seeds = gather(STORED / "ppo_seeds/records")
+    return estimates_document(seeds.records, seeds.estimates)["estimates"]
+
+
 def untraced(page, formatted, document):
     """The lines of a Markdown page that have such an interval. `document` is the parsed estimates.json."""
-    exported = {row["id"]: row for row in document["estimates"]}
+    exported = {row["id"]: row for row in (*_estimates_of_stored_seeds(), *document["estimates"])}
     lines = []
     for line in re.sub(r"```.*?```|`[^`\n]*`", "", page, flags=re.DOTALL).splitlines():
         for text in _INTERVAL.findall(line):
