@@ -54,6 +54,8 @@ def _assemble(tree: Path, release: str, build: Path) -> None:
     # The releases' tests read the reference run from a folder that is named after the machine that made it then.
     if REFERENCE.is_dir():
         (tree / "results/reference/amd-epyc-avx2-2-cores").symlink_to(REFERENCE.name)
+        (tree / ".git/info").mkdir(exist_ok=True)
+        (tree / ".git/info/exclude").write_text("/results/reference/amd-epyc-avx2-2-cores\n", encoding="utf-8")
 
 
 def _failed_tests(release: str, build: Path, pytest_arguments: list[str]) -> dict[str, str]:
