@@ -133,6 +133,8 @@ def _headline_blocks(machines: Sequence[Machine]) -> list[Block]:
         return []
     lacking = [machine for machine in machines if machine.name not in headlines]
     notes = [f"The run '{machine.folder}' has no row, because it did not time this training." for machine in lacking]
+    if len({cpu_name(machine.records) for machine in machines}) < len(machines):
+        notes.append("Runs are numbered in the order in which you gave them.")
     rows = [(machine.folder, headlines[machine.name]) for machine in machines if machine.name in headlines]
     paragraphs = [Paragraph(literal(" ".join(notes)))] if notes else []
     return [*paragraphs, ranking_table(rows, {machine.folder: machine.name for machine in machines})]

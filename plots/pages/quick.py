@@ -243,7 +243,8 @@ def _machines_blocks(records: RecordSet) -> list[Block]:
     if ours is None:
         return []
     stored = stored_headlines([*sorted(REFERENCE.parent.glob("*.tar.xz")), STORED_STOPWATCH], ours)
-    return [Heading(2, "Other machines"), ranking_table([(THIS_RUN, ours), *stored])]
+    origin = Paragraph("The other rows are stored runs, from `results/machines` or `results/reference/stopwatch`.")
+    return [Heading(2, "Other machines"), ranking_table([(THIS_RUN, ours), *stored]), origin]
 
 
 @dataclass(frozen=True)
