@@ -285,7 +285,7 @@ def results_of(material: Material) -> _Results:
         evidence = [*stopwatch.after_headline([_OTHER_SETTINGS, *answer]), *evidence]
         answer = [*stopwatch.page_blocks(trainings), stopwatch.method_block(trainings)]
         if Heading(2, LOSSES_TITLE) in evidence:
-            answer.insert(1, Paragraph(Link(f"{LOSSES_TITLE}, on four tasks", "grid", LOSSES_TITLE)))
+            answer.insert(2, Paragraph(Link(f"{LOSSES_TITLE}, on four tasks", "grid", LOSSES_TITLE)))
         if curve:
             curve.append(_OTHER_SETTINGS)
     answer += [*stopwatch.large_network_blocks(records), *curve]

@@ -68,8 +68,8 @@ def page_blocks(groups: list[Group]) -> list[Block]:
     rows = tuple(replace(row, strong=cell.name in winner) for cell, row in zip(first.cells, table.rows, strict=True))
     return [
         phases_figure(first),
-        Answer(tuple(map(_answer, groups))),
         *([Paragraph(remarks)] if remarks else []),
+        Answer(tuple(map(_answer, groups))),
         replace(table, rows=rows),
         whole_runs.command(first),
         FilesOnly("", (returns_figure(groups),)),

@@ -109,7 +109,10 @@ def test_a_row_of_the_grid_has_stored_steps_until_its_settings_change(tmp_path, 
 
 def test_every_learner_of_the_grid_has_the_serial_batch_and_is_evaluated_after_the_same_steps():
     cells = studies_of_profile(STUDIES, QUICK, 2)[1].plan(model_build())["cells"]
-    for group in ("grid_pendulum", "grid_cheetah"):
+    # Only the other profiles time the asynchronous mode on the task in Python.
+    (whole_grid,) = (study for study in STUDIES if study.name == "workers")
+    cells = whole_grid.plan(model_build())["cells"] | cells
+    for group in ("grid_pendulum", "grid_cheetah", "grid_python"):
         batches = set()
         evaluated_after = set()
         for mode, batches_a_round in (("serial", 1), ("asynchronous-2", 2)):

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 from program import ROOT
 
-from plots.pages import grid_answer
+from plots.pages import grid_answer, grid_summary
 from plots.pages.grid import grid_of, unlike_rounds
 from plots.pages.grid_speeds import speed_blocks
 from plots.pages.quick import REFERENCE
@@ -48,6 +48,14 @@ def test_the_exported_speeds_have_the_ratios_of_the_table_and_stale_modes_are_ma
             speedup, low, high = map(float, re.findall(r"[\d.]+", cell)[:3])
             assert speeds[task, mode] / speeds[task, "serial"] == pytest.approx(speedup, abs=0.006)
             assert low <= speedup <= high
+
+
+def test_the_stored_steps_are_medians_in_which_a_seed_that_missed_counts_as_the_slowest(records, monkeypatch):
+    stored = {"target": -200, "most_steps": 9000, "steps": [1000, None, 2000, 7000, 3000]}
+    monkeypatch.setattr(grid_summary, "stored_steps", lambda *_: stored)
+    (table,) = grid_summary.steps_tables(grid_of(records), records)
+    targets, serial, *_ = table.rows
+    assert (targets.cells[1], serial.cells[1]) == ("-200", "3,000 (5)")
 
 
 def test_only_records_with_smaller_asynchronous_batches_get_a_note(records):

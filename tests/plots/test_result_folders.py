@@ -33,7 +33,7 @@ from plots.pages.unequal_cores import unequal_cores_note
 from plots.pages.verdict_table import figure_and_reason, reason_cell
 from plots.readme import README, REFERENCE, published_files, with_tables
 from plots.render.blocks import Paragraph
-from plots.render.formats import NOTHING
+from plots.render.formats import NOTHING, inline_cell
 from plots.render.markdown import render_markdown
 from plots.render.text import plain
 from plots.report import _study_text, terminal_text, write_report
@@ -123,6 +123,12 @@ def test_every_verdict_that_measurements_decide_gives_its_figure(reference):
     for claim in decidable_claims(reference):
         figures = [row.figure for row in claim.evidence if row.n]
         assert any(figure in figure_and_reason(claim) for figure in figures), claim.id
+
+
+def test_the_table_of_sleeping_steps_also_gives_the_speedup_with_real_ones(reference):
+    speedups = {estimate.id: estimate for estimate in reference.estimates}
+    for name in ("ppo.speedup:as_is.mpi-2/as_is.serial", "ppo.speedup:as_is.torch-ray-2/as_is.torch-single"):
+        assert inline_cell(speedups[name]) in answered_tables(reference)[0].limit
 
 
 def test_the_saving_of_steps_pairs_the_runs_of_each_seed(reference):

@@ -45,7 +45,7 @@ def speedup_limit(timing: Timing, workers: int) -> str:
             causes.append("learning on a CPU")
         if causes:
             sentences.append(f"The program in PyTorch and Ray is held down by {' and by '.join(causes)}.")
-            sentences.append("Its speedup therefore differs much between machines.")
+            sentences.append("Its speedup therefore depends on the machine.")
     if timing.regime != "as_is":
         sentences.append("Nearly all of prl's time is the added cost of its steps, which raises its speedups.")
     return " ".join(sentences)
