@@ -54,15 +54,16 @@ def train(prl: Path, folder: Path, name: str, seed: int, options: str) -> None:
 
 
 def read(folder: Path, name: str) -> list[Record]:
-    """The records of one configuration, in the order of their seeds."""
+    """The records of one configuration, in the order of their seeds. Interrupted runs are left out."""
     records = []
     for path in folder.glob(f"{name}.*.json"):
         try:
             records.append(json.loads(path.read_text(encoding="utf-8")))
         except ValueError as error:
             sys.exit(f"{path} is damaged: {error}")
+    records = [record for record in records if not record.get("interrupted")]
     if not records:
-        sys.exit(f"{folder} has no records {name}.*.json; --help says how to unpack the stored ones")
+        sys.exit(f"{folder} has no complete records {name}.*.json; --help says how to unpack the stored ones")
     return sorted(records, key=lambda record: record["configuration"]["seed"])
 
 
@@ -86,13 +87,13 @@ def measure_convergence(prl: Path, folder: Path, seeds: int) -> None:
     # A parallel run ends with the weights of a serial run with as many environments, so serial runs stand for both.
     print(f"training {seeds} seeds with one environment and with four", file=sys.stderr)
     learning = f"--rounds 30 --steps-per-round {ROUND_STEPS} --evaluate-every 1 --evaluation-episodes 32"
-    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        trainings = []
+    trainings = []
+    for seed in range(1, seeds + 1):
         for name, (_, workers, _, _) in REPORTED_CONVERGENCE.items():
-            options = f"{learning} --final-episodes 200 --envs {workers}"
-            trainings += [pool.submit(train, prl, folder, name, seed, options) for seed in range(1, seeds + 1)]
-        for training in trainings:
-            training.result()
+            trainings.append((name, seed, f"{learning} --final-episodes 200 --envs {workers}"))
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        # After Ctrl-C or a failure, map() cancels the trainings that have not begun.
+        list(pool.map(lambda training: train(prl, folder, *training), trainings))
 
 
 def speedup(folder: Path, name: str) -> float:
@@ -170,8 +171,11 @@ def main() -> None:
         if min(options.launches, options.seeds) < 1:
             parser.error("give at least one launch and one seed")
         folder = Path(tempfile.mkdtemp(prefix="three-tables-"))
-        measure_speed(options.prl.resolve(), folder, options.launches)
-        measure_convergence(options.prl.resolve(), folder, options.seeds)
+        try:
+            measure_speed(options.prl.resolve(), folder, options.launches)
+            measure_convergence(options.prl.resolve(), folder, options.seeds)
+        except KeyboardInterrupt:
+            parser.exit(130, f"interrupted; --read {folder} prints what was finished\n")
     print_speedups(folder)
     print_convergence(folder)
     print_communication(folder)

@@ -61,7 +61,21 @@ def test_it_trains_and_prints_all_three_tables(tmp_path, monkeypatch, capsys):
     assert ranks["communication"]["weights"]["mean_delivery_seconds"] > 0
 
 
-def test_a_folder_without_records_is_named(tmp_path):
+def test_ctrl_c_starts_no_further_training(tmp_path):
+    prl = tmp_path / "prl"
+    prl.write_text(
+        '#!/bin/sh\necho >>$TMPDIR/calls\nfor record; do :; done\ncase $record in *n4.1.json) kill -INT 0;; esac\n'
+        """echo '{"steps_per_second": 1e6, "configuration": {"seed": 1}}' >$record\n"""
+    )
+    prl.chmod(0o755)
+    command = [sys.executable, SCRIPT, "--prl", prl, "--launches", "1", "--seeds", "1000"]
+    ended = subprocess.run(command, capture_output=True, env={"TMPDIR": tmp_path}, start_new_session=True)
+    assert ended.returncode == 130
+    assert len((tmp_path / "calls").read_text()) < 1000
+
+
+def test_a_folder_without_complete_records_is_named(tmp_path):
+    (tmp_path / "wait.serial.1.json").write_text('{"interrupted": true}')
     ended = subprocess.run([sys.executable, SCRIPT, "--read", tmp_path], capture_output=True, text=True)
     assert ended.returncode == 1
     assert str(tmp_path) in ended.stderr
