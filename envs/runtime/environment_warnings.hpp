@@ -37,8 +37,10 @@ enum class WarningKind : std::uint8_t {
   kFailedClose,
   kSharedVariable,
   kIdenticalAgents,
+  kEarlierInfo,
+  kFewerInstances,
 };
-inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kIdenticalAgents) + 1;
+inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kFewerInstances) + 1;
 
 class EnvironmentWarnings {
  public:
@@ -52,6 +54,8 @@ class EnvironmentWarnings {
 
   // Keeps the first warning of each kind, and prints it unless quiet. Any thread of any forked worker may call this.
   void raise(WarningKind kind, const std::string& text);
+  // A better warning has been given, so none of this kind will be.
+  void supersede(WarningKind kind) { slots_->at(static_cast<std::size_t>(kind)).taken.store(true); }
   void set_quiet(bool quiet) { quiet_.store(quiet); }
   // Later warnings go to `forward` and are not printed. Call it before any worker starts.
   void forward_to(std::function<void(WarningKind, const std::string&)> forward) { forward_ = std::move(forward); }

@@ -22,6 +22,8 @@ struct SimulatorBackend {
   // Replaces `make` for environments that need their index in the run. Indices count from `first` and are unique.
   std::function<std::unique_ptr<Simulator>(int first, int count, const std::atomic<bool>& stop)> make_numbered = {};
   std::shared_ptr<EnvironmentWarnings> warnings = std::make_shared<EnvironmentWarnings>();
+  // Closes the environments of this process's simulators, which must be at rest and are never run again. May be empty.
+  std::function<void()> close_all = {};
 
   std::unique_ptr<Simulator> start(int first, int count, const std::atomic<bool>& stop) const {
     return make_numbered ? make_numbered(first, count, stop) : make(count, stop);

@@ -103,6 +103,11 @@ class SimulatorEntry final : public EnvironmentEntry {
 
   void set_evaluation_batch(int instances) const override { evaluation_batch_.store(instances); }
 
+  void set_instances(const EvaluationInstances& instances) const {
+    const std::lock_guard lock(mutex_);
+    instances_ = instances;
+  }
+
   EnvironmentWarnings* warnings() const override { return context_.backend.warnings.get(); }
 
   std::string failure() const override {
@@ -122,7 +127,7 @@ class SimulatorEntry final : public EnvironmentEntry {
 
   PlayedEpisodes play_to_their_ends(const PlayedPolicy& policy, EpisodeRange episodes) const {
     EvaluationSimulators simulators = take_idle();
-    if (simulators.empty()) simulators = start_simulators(std::min(episodes.count, kEvaluationBatch), *policy.stop);
+    if (simulators.empty()) simulators = start_or_fall_back(episodes.count, *policy.stop);
     int longest = longest_episode();
     LimitedEpisodes result = play_batches(policy, simulators, episodes, longest);
     // The built-in tasks, whose state prl can save, have no late end.
@@ -199,9 +204,35 @@ class SimulatorEntry final : public EnvironmentEntry {
     return {std::move(played), any_cut.load()};
   }
 
+  // A machine may have only so many ports, licences or robots, and a factory only so many files.
+  EvaluationSimulators start_or_fall_back(int episodes, const std::atomic<bool>& stop) const {
+    std::unique_lock lock(mutex_);
+    const EvaluationInstances plan = instances_;
+    lock.unlock();
+    const int wanted = std::min(episodes, plan.count > 0 ? plan.count : kEvaluationBatch);
+    try {
+      return start_simulators(next_number_.fetch_add(wanted), wanted, stop);
+    } catch (const EnvironmentError& error) {
+      if (plan.fallback == 0 || !context_.backend.close_all) throw;
+      if (plan.closes_training) context_.backend.close_all();
+      const int fewer = std::min(wanted, plan.fallback);
+      EvaluationSimulators simulators = start_simulators(0, fewer, stop);
+      if (plan.count == 0 || fewer < wanted) warn_of_fewer_instances(wanted, fewer, error.what());
+      return simulators;
+    }
+  }
+
+  void warn_of_fewer_instances(int wanted, int fewer, const std::string& error) const {
+    const std::string cause = error.substr(0, error.find_first_of(";\n"));
+    warnings()->raise(
+        WarningKind::kFewerInstances,
+        fmt::format("the evaluation could not make {0} new instances ({2:.200}), so it uses {1}, numbered "
+                    "as in training: give --evaluation-envs {1} to choose that",
+                    wanted, fewer, cause));
+  }
+
   // Each thread starts one simulator at a time: simultaneous imports on one core would use up each other's time-out.
-  EvaluationSimulators start_simulators(int instances, const std::atomic<bool>& stop) const {
-    const int first = next_number_.fetch_add(instances);
+  EvaluationSimulators start_simulators(int first, int instances, const std::atomic<bool>& stop) const {
     const int most = std::min(evaluation_batch_.load(), kEvaluationBatch);
     const int count = (instances + most - 1) / most;
     EvaluationSimulators simulators(static_cast<std::size_t>(count));
@@ -246,6 +277,7 @@ class SimulatorEntry final : public EnvironmentEntry {
   SimulatorContext context_;
   mutable std::mutex mutex_;
   mutable std::vector<EvaluationSimulators> idle_;  // simulators that wait for the next evaluation
+  mutable EvaluationInstances instances_;
   mutable std::string failure_;
   const std::shared_ptr<CauseHash> last_printed_ = shared_cause_hash();
   mutable std::atomic<int> next_number_{0};  // the index of the next evaluation environment
@@ -256,6 +288,12 @@ class SimulatorEntry final : public EnvironmentEntry {
 
 std::shared_ptr<const EnvironmentEntry> make_simulator_entry(SimulatorBackend backend, const std::atomic<bool>& stop) {
   return std::make_shared<SimulatorEntry>(std::move(backend), stop);
+}
+
+void set_evaluation_instances(const EnvironmentEntry& environment, const EvaluationInstances& instances) {
+  if (const auto* const simulated = dynamic_cast<const SimulatorEntry*>(&environment)) {
+    simulated->set_instances(instances);
+  }
 }
 
 std::string without_printed_cause(const EnvironmentEntry& environment, const std::string& error) {

@@ -17,6 +17,16 @@ inline constexpr int kEvaluationBatch = 8;
 // The entry must outlive its workers, and `stop` the entry. Failures are printed to standard error as they happen.
 std::shared_ptr<const EnvironmentEntry> make_simulator_entry(SimulatorBackend backend, const std::atomic<bool>& stop);
 
+// How many instances an evaluation makes, and what it does if they cannot be made.
+struct EvaluationInstances {
+  int count = 0;     // 0: kEvaluationBatch
+  int fallback = 0;  // it then makes at most so many, with the numbers of the training's first instances; 0: it fails
+  bool closes_training = false;  // the training is over, so the fallback first closes its instances in this process
+};
+
+// Call it between evaluations. It does nothing for a built-in environment.
+void set_evaluation_instances(const EnvironmentEntry& environment, const EvaluationInstances& instances);
+
 // Removes the environment's failure from the end of `error` if it was printed as a single line. After a traceback, the
 // cause is worth repeating.
 std::string without_printed_cause(const EnvironmentEntry& environment, const std::string& error);

@@ -100,7 +100,8 @@ void SimulatorVectorEnv::step(const float* actions) {
     if (arrays_.commands[i] == SimulatorCommand::kIdle) continue;
     if (arrays_.commands[i] == SimulatorCommand::kLastStep) reached_time_limit_ = true;
     const bool ended = ends_the_game(arrays_.ends[i]);
-    if (ended) check_observation(arrays_.final_observations, i, kOfStep);
+    // Nothing is learned from the last observation of an episode that has terminated.
+    if (arrays_.ends[i] == kTruncated) check_observation(arrays_.final_observations, i, kOfStep);
     check_observation(arrays_.observations, i, ended ? kOfReset : kOfStep);
     check_reward(i);
     Episodes& episodes = episodes_[static_cast<std::size_t>(i)];

@@ -20,6 +20,7 @@
 #include <thread>
 #include <utility>
 
+#include "core/process/closing_ticks.hpp"
 #include "core/process/error_text.hpp"
 #include "parallel/host/process_watch.hpp"
 #include "parallel/transport/communication.hpp"
@@ -115,6 +116,7 @@ ProcessGroup::ProcessGroup(int members, MemberMain member_main, std::function<vo
       processes_(static_cast<std::size_t>(members > 1 ? members - 1 : 0)),
       tell_to_stop_(std::move(tell_to_stop)) {
   if (members > 1) require_single_thread();
+  closing_ticks();  // the members must inherit the counter
   try {
     for (int member = 1; member < members; ++member) start_member(member);
   } catch (...) {
@@ -213,7 +215,11 @@ bool ProcessGroup::reap_within(double seconds) {
 void ProcessGroup::stop_all() {
   if (processes_.empty()) return;
   if (tell_to_stop_) tell_to_stop_();
-  if (reap_within(kPatienceSeconds)) return;
+  for (bool closing = true; closing;) {
+    const std::uint64_t ticks = closing_ticks().load();
+    if (reap_within(kPatienceSeconds)) return;
+    closing = closing_ticks().load() != ticks;
+  }
   for (const Process& process : processes_) {
     if (process.pid >= 0) kill(process.pid, SIGKILL);
   }

@@ -16,6 +16,8 @@ void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
             "interpreter of a Python environment or module [the active virtual environment's, else the project's]");
   add_value(command, "--env-timeout", options.timeout_seconds, "X",
             "seconds that one call of a Python environment or module may take; 0 for no limit");
+  add_value(command, "--env-close-timeout", options.close_seconds, "X",
+            "seconds that close() may take for each instance of a Python environment");
   add_value(command, "--max-episode-steps", options.max_episode_steps, "N",
             "truncate episodes of a Python or MuJoCo environment after N steps; 0 uses its own limit");
   const auto assign_keys = [&options](const CLI::results_t& given) {
@@ -35,10 +37,14 @@ void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
                           {{"auto", "auto"}, {"next-step", "next-step"}, {"same-step", "same-step"}},
                           "when a vector environment restarts an episode that has ended [what it declares]");
   add_value(command, "--evaluation-instances", options.evaluation_instances, "N",
-            "how many of an evaluation's 8 instances of a Python environment may share an interpreter; 0 for as many "
+            "how many of an evaluation's instances of a Python environment may share an interpreter; 0 for as many "
             "as in training");
   add_value(command, "--first-worker-index", options.first_worker_index, "N",
             "the smallest worker_index that a factory with this parameter gets");
+  add_choice<int>(command, "--worker-index-base", options.worker_index_base, {{"0", 0}, {"1", 1}},
+                  "whether a factory's worker_index, rank or idx counts the training's instances from 0 or from 1 [1]");
+  add_value(command, "--evaluation-envs", options.evaluation_envs, "N",
+            "how many instances of a Python environment play an evaluation's episodes; 0 for 8");
 }
 
 }  // namespace prl

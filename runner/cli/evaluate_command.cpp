@@ -8,6 +8,7 @@
 #include "core/process/error_text.hpp"
 #include "core/process/warning.hpp"
 #include "envs/registry.hpp"
+#include "envs/runtime/simulator_entry.hpp"
 #include "parallel/transport/communication.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/return_decimals.hpp"
@@ -63,6 +64,8 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
     given.first_worker_index += kIndicesOfRun * static_cast<int>(open.size() - 1);
     entry = open_environment(name, given);
     if (given.evaluation_instances > 0) entry->set_evaluation_batch(given.evaluation_instances);
+    // One interpreter of the training has held that many instances, so this machine is likely to allow them.
+    set_evaluation_instances(*entry, {given.evaluation_envs, options.workers == 1 ? given.evaluation_instances : 0});
     for (const std::string& warning : entry->info().warnings) print_warning(warning);
   }
   for (const std::string& warning : space.check(entry->info(), "the policy")) print_warning(warning);

@@ -34,8 +34,9 @@ constexpr std::array kOfEveryMode = {"preset",     "steps",         "stop_at_ret
                                      "look_every", "record_points", "final_episodes"};
 
 // These options are taken for a Python environment.
-constexpr std::array kOfPythonEnvironment = {"autoreset", "log_info", "env_timeout", "evaluation_instances",
-                                             "first_worker_index"};
+constexpr std::array kOfPythonEnvironment = {
+    "autoreset",          "log_info",          "env_timeout",     "evaluation_instances",
+    "first_worker_index", "worker_index_base", "evaluation_envs", "env_close_timeout"};
 
 // These options say only who does the work, in the modes that are bitwise identical to the serial run.
 constexpr std::array kPlacingWork = {"--collect",    "--learner-threads",    "--agreement",

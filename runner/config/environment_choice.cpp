@@ -20,6 +20,8 @@
 namespace prl {
 namespace {
 
+constexpr int kMostEvaluationEnvs = 256;
+
 SimulatorBackend backend_of(const std::string& name, const EnvironmentOptions& options) {
   try {
     if (const MujocoTask* task = find_mujoco_task(name)) return mujoco_backend(*task);
@@ -43,7 +45,9 @@ SimulatorBackend backend_of(const std::string& name, const EnvironmentOptions& o
                                 .autoreset = options.autoreset,
                                 .seed = options.seed,
                                 .time_limit = options.max_episode_steps,
-                                .table = options.table};
+                                .table = options.table,
+                                .index_base = options.worker_index_base,
+                                .close_seconds = options.close_seconds};
     return python_backend(request, stop_requested());
   } catch (const EnvironmentError& error) {
     throw UnusableEnvironment(fmt::format("{}: {}", name, error.what()));
@@ -120,6 +124,10 @@ std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name
           fmt::format("--env-timeout is {}: give a number of seconds, or 0 for none", options.timeout_seconds));
   require(options.max_episode_steps >= 0, "--max-episode-steps is negative: give a number of steps");
   require(options.evaluation_instances >= 0, "--evaluation-instances is negative: give a number of instances");
+  require(options.evaluation_envs >= 0 && options.evaluation_envs <= kMostEvaluationEnvs,
+          fmt::format("--evaluation-envs is out of range: give a number of instances up to {}", kMostEvaluationEnvs));
+  require(options.close_seconds >= 0.1 && options.close_seconds <= 86'400.0,
+          fmt::format("--env-close-timeout is {}: give a number of seconds from 0.1 to 86400", options.close_seconds));
   const bool python = is_hosted(name);
   if (options.table && !is_python_environment(name) && !is_table_name(name)) throw UsageError(why_no_table(name));
   const bool simulated = python || options.table || find_mujoco_task(name) != nullptr || name == SimpleSpread::kName;
@@ -129,6 +137,7 @@ std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name
                                       {"--log-info", !options.info_keys.empty()},
                                       {"--ignore-keys", !options.ignored_keys.empty()},
                                       {"--evaluation-instances", options.evaluation_instances > 0},
+                                      {"--evaluation-envs", options.evaluation_envs > 0},
                                       {"--autoreset", options.autoreset != "auto"}}) {
     require(python || !given,
             fmt::format("{} is for Python environments, and {} is native: give --env {}", option, name,

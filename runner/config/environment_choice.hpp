@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,11 @@ struct EnvironmentOptions {
   int evaluation_instances = 0;  // the most in one interpreter; 0: no more than in training
   std::uint64_t seed = 0;        // the run's seed
   bool table = false;            // observations are wanted as indices of states
+
+  std::optional<int> worker_index_base = {};  // envs/external/python_request.hpp
+  int evaluation_envs = 0;                    // the instances that an evaluation makes; 0: kEvaluationBatch
+  double close_seconds = kDefaultCloseTimeout;
+  bool replay_check = true;  // envs/external/replay_check.hpp
 
   // The arguments sorted by key, with the last value of each. Throws UsageError.
   std::vector<std::string> keyword_arguments() const;

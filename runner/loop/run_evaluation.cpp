@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include "envs/runtime/simulator_entry.hpp"
+#include "runner/config/mode_descriptor.hpp"
 #include "runner/loop/evaluation_threads.hpp"
 
 namespace prl {
@@ -13,6 +14,19 @@ namespace prl {
 // evaluation, so that it is not the set the curve was watched on.
 constexpr std::uint64_t kCurveEvaluationSalt = 0x5bd1e995;
 constexpr std::uint64_t kFinalEvaluationSalt = 0x9e3779b9;
+
+namespace {
+
+// The training's numbers are free once its instances are closed. Numbers that count from 0 may be used twice.
+EvaluationInstances instances_of(const RunConfiguration& c, bool final, int parts) {
+  const ModeDescriptor mode = mode_of(c);
+  const bool in_one_process = mode.uses_mpi ? mode.ranks == 1 : c.workers == 1 || !mode.forks_workers;
+  const bool closes_training = final && in_one_process;
+  const bool falls_back = parts == 1 && (closes_training || c.environment_options.worker_index_base == 0);
+  return {c.environment_options.evaluation_envs, falls_back ? c.environments : 0, closes_training};
+}
+
+}  // namespace
 
 int evaluation_instances(const RunConfiguration& configuration) {
   const RunConfiguration& c = configuration;
@@ -35,6 +49,7 @@ std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, co
   const bool hides_state = is_hosted(c.environment) || environment.info().state_bytes == 0;
   const int parts = std::min(hides_state ? c.evaluation.threads : evaluation_thread_count(c), episodes);
   environment.set_evaluation_batch(evaluation_instances(c));
+  if (is_hosted(c.environment)) set_evaluation_instances(environment, instances_of(c, final, parts));
   // Only prl's own convolutions are worth a trip to the GPU at every step.
   NetworkLayout playing = layout;
   if (!playing.spec.image || playing.spec.module != nullptr) playing.spec.device = Device::kCpu;
