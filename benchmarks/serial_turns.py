@@ -1,4 +1,4 @@
-"""Times whole rounds in turns with their serial row, as the regression check times head and base (regress/pairing.py).
+"""Times whole rounds in turns with their serial row (prl/measuring/turn_taking.py).
 
 Each row is a program of its own, which is stopped while another runs a repetition. A few rows share one launch of
 their serial row, and each of their repetitions keeps the rate of the serial repetition with the same index.
@@ -6,16 +6,20 @@ their serial row, and each of their repetitions keeps the rate of the serial rep
 
 from __future__ import annotations
 
+import json
 import re
+import tempfile
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 from typing import Any
 
-from benchmarks.programs import Benchmark
-from benchmarks.regress.pairing import SideFailedError, documents_in_turns
+from benchmarks.programs import Benchmark, launch_command
 from benchmarks.repetitions import is_measurement, repeated
 from benchmarks.speedup import SERIAL_RATE, rate_of, serial_name
 from benchmarks.table import short_name
+from prl.launcher import OUTPUT
+from prl.measuring.turn_taking import REPETITIONS, Launch, TurnTaking
 
 Document = dict[str, Any]
 
@@ -38,18 +42,19 @@ def _groups(rows: Sequence[Benchmark]) -> Iterator[list[Benchmark]]:
 
 
 def _time_group(group: Sequence[Benchmark], options: Sequence[str], seconds: float) -> dict[Benchmark, Document]:
-    """The document of each row. A row whose program fails is left out, and the others start again without it."""
-    # The serial row has the middle turn of each cycle, which is near to all others.
-    middle = len(group) // 2 + 1
-    rows = {str(place): group[place] for place in (*range(middle, len(group)), *range(middle))}
-    while "0" in rows and len(rows) > 1:
-        try:
-            documents = documents_in_turns(rows, options, seconds)
-        except SideFailedError as error:
-            del rows[error.side]
-        else:
-            return {rows[side]: document for side, document in documents.items()}
-    return {}
+    """The document of each row whose program did not fail. There are none without the serial row's."""
+    with tempfile.TemporaryDirectory() as folder:
+        files = {row: Path(folder, str(place)) for place, row in enumerate(group)}
+        # The serial row has the middle turn of each cycle, which is near to all others.
+        middle = len(group) // 2 + 1
+        launches = {}
+        for row in (*group[middle:], *group[:middle]):
+            command = [word.replace(OUTPUT, str(files[row])) for word in launch_command([row], options)]
+            launches[row] = Launch(command, lambda: seconds)
+        TurnTaking(REPETITIONS).run(list(launches.values()))
+        if launches[group[0]].failure:
+            return {}
+        return {row: json.loads(files[row].read_bytes()) for row in group if not launches[row].failure}
 
 
 def _add_serial_rates(document: Document, serial: Document) -> None:

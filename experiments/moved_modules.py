@@ -48,6 +48,8 @@ MOVED = {
     "experiments.reinforce_cost": "experiments.costs.reinforce_cost",
     "experiments.row_tables": "prl.row_tables",
     "experiments.rules": "experiments.released.rules",
+    "experiments.running.copies": "prl.measuring.copies",
+    "experiments.running.turn_taking": "prl.measuring.turn_taking",
     "experiments.runs": "experiments.planning.runs",
     "experiments.software": "experiments.machine.software",
     "experiments.study": "experiments.planning.study",

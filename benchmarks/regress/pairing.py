@@ -18,7 +18,7 @@ from typing import Any
 from benchmarks.programs import Benchmark, launch_command
 from benchmarks.repetitions import is_measurement
 from prl.launcher import OUTPUT, BenchmarkError, Child
-from prl.measuring.warm import WarmProgram
+from prl.measuring.turn_taking import REPETITIONS, Launch, TurnTaking
 
 Repetitions = list[dict[str, Any]]
 
@@ -77,31 +77,15 @@ def documents_in_turns(
     rows: Mapping[str, Benchmark], options: Sequence[str], seconds: float
 ) -> dict[str, dict[str, Any]]:
     """The same with Google Benchmark's whole documents, in which a row that this machine cannot run is no failure."""
-    with ExitStack() as stack:
-        folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        programs = {side: stack.enter_context(WarmProgram()) for side in rows}
-        for side, row in rows.items():
-            programs[side].start(_command(row, options, folder / side))
-        for side, program in programs.items():
-            try:
-                program.await_answer(seconds, lambda: None)
-            except BenchmarkError as error:
+    with tempfile.TemporaryDirectory() as name:
+        folder = Path(name)
+        launches = {side: Launch(_command(row, options, folder / side), lambda: seconds) for side, row in rows.items()}
+        TurnTaking(REPETITIONS).run(list(launches.values()))
+        for side, launch in launches.items():
+            if launch.failure:
                 # A program that cannot pause has run to its end, and so has left its results.
                 with suppress(SideFailedError):
-                    _repetitions(side, folder)
-                    return {}
-                raise SideFailedError(side, str(error)) from error
-        waiting = list(rows)
-        try:
-            while waiting:
-                side = waiting.pop(0)
-                programs[side].give(None)
-                if programs[side].await_answer(seconds, lambda: None) != "finished":
-                    waiting.append(side)
-            for program in programs.values():
-                program.give(None)
-            for side in rows:
-                programs[side].await_end(seconds, lambda: None)
-        except BenchmarkError as error:
-            raise SideFailedError(side, str(error)) from error
+                    if not launch.turns and _repetitions(side, folder):
+                        return {}
+                raise SideFailedError(side, launch.failure)
         return {side: _document(side, folder) for side in rows}

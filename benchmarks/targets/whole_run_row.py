@@ -5,12 +5,12 @@ from __future__ import annotations
 import json
 import tempfile
 from collections.abc import Sequence
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
 from prl.interleave import Row, Sample
 from prl.launcher import OUTPUT, BenchmarkError, Child
+from prl.measuring.copies import Copies
 
 TWO_CORES = "--collect threads --workers 2 --learner-threads 2 --shards 1"
 _TIMEOUT_SECONDS = 300.0
@@ -23,18 +23,26 @@ class WholeRunRow(Row):
     copies: int = 1
 
     def launch(self) -> Sample:
-        with ThreadPoolExecutor() as pool:
-            others = [pool.submit(self._run) for _ in range(self.copies - 1)]
-            return {"runs": [self._run(), *(other.result() for other in others)]}
-
-    def _run(self) -> Sample:
         with tempfile.TemporaryDirectory() as folder:
             record = Path(folder, "record.json")
-            with Child([word.replace(OUTPUT, str(record)) for word in self.command], _TIMEOUT_SECONDS) as child:
-                if child.finish() != 0:
-                    raise BenchmarkError(f"{self.name}: {child.reason()}")
-                seconds = child.seconds
-            return {"seconds": seconds, **self.keep(json.loads(record.read_text(encoding="utf-8")))}
+            try:
+                runs = self._run([word.replace(OUTPUT, str(record)) for word in self.command])
+            except BenchmarkError as error:
+                raise BenchmarkError(f"{self.name}: {error}") from error
+            runs[0] |= self.keep(json.loads(record.read_text(encoding="utf-8")))
+        return {"runs": runs}
+
+    def _run(self, command: Sequence[str]) -> list[Sample]:
+        if self.copies > 1:
+            with Copies(self.copies) as copies:
+                copies.start(command)
+                copies.await_end(_TIMEOUT_SECONDS, lambda: None)
+            return [{"seconds": seconds} for ((_, seconds),) in copies.spans_by_copy]
+        # A warm program would get a session folder for MPI, and prl's own choice of it is part of what is timed.
+        with Child(command, _TIMEOUT_SECONDS) as child:
+            if child.finish() != 0:
+                raise BenchmarkError(child.reason())
+            return [{"seconds": child.seconds}]
 
 
 def whole_run_row(name: str, program: Sequence[str], arguments: str, copies: int = 1) -> Row:

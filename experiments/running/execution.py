@@ -20,19 +20,19 @@ from typing import Any
 from experiments.command.progress import what_was_read
 from experiments.machine.build import Build
 from experiments.machine.hosts import command_across
-from experiments.running.copies import Copies
 from experiments.running.freshness import RecordError, append_fields, check_provenance, is_fresh, read_measurement, remove_stale
 from experiments.planning.runs import THEN, Run, Stage
 from experiments.running.import_path import import_settings
 from experiments.running.progress import Progress, warn
 from experiments.running.scratch import Scratch
 from experiments.running.sittings import compared_cells, to_repeat
-from experiments.running.turn_taking import Launch, TurnTaking
 from prl import core_distance
 from prl.core_distance import CoreDistance
 from prl.launcher import BenchmarkError, Child
 from prl.machine_load import RUN_LIMIT, LoadWatch
+from prl.measuring.copies import Copies
 from prl.measuring.series import Series, Speedup, spread
+from prl.measuring.turn_taking import Launch, TurnTaking
 from prl.measuring.warm import WarmProgram
 from prl.records import COMMAND
 

@@ -12,10 +12,10 @@ from patience import HANG_SECONDS, eventually
 from program import PRL, ROOT
 
 from experiments import reproduce
-from experiments.running import turn_taking
 from experiments.running.expected_digests import digest_of_run, serial_equivalent
-from experiments.running.turn_taking import Launch, TurnTaking
 from prl.launcher import processes_of_session
+from prl.measuring import turn_taking
+from prl.measuring.turn_taking import Launch, TurnTaking
 from prl.measuring.warm import WarmProgram
 from prl.modes import MODES
 

@@ -12,10 +12,11 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 
 from prl.launcher import BenchmarkError
-from prl.measuring.series import Series
+from prl.measuring.series import Series, order_of_pass
 from prl.measuring.warm import WarmProgram
 from prl.memory import available_bytes
 
+REPETITIONS = -1  # in place of the rounds of a turn: a turn is one repetition of Google Benchmark
 # No further row starts once the rows have taken this share of the free memory, since they still grow as they train.
 _MEMORY_SHARE = 1 / 3
 # A run that has finished its rounds may write its record even if the time limit has passed.
@@ -26,7 +27,7 @@ _PROGRESS = re.compile(r"^round \S+ +(\d+) steps +\d+ steps/s(.*?) +\S+ left$", 
 
 @dataclass(eq=False)
 class Launch:
-    """A command of `prl train`, and what became of it."""
+    """A command of `prl train` or of a benchmark program, and what became of it."""
 
     command: Sequence[str]
     allowed_seconds: Callable[[], float]  # for its next turn
@@ -70,13 +71,16 @@ class TurnTaking:
     """The passes of one group. The first starts its rows one by one, which shows their start-up time and memory.
 
     With `whole_runs`, start-up and exit are timed too, so every launch has the machine to itself for both.
+    With REPETITIONS for `rounds`, the launches are benchmark programs. They are small, so they start together, and
+    they keep their order, so that none has two turns in a row.
     """
 
     def __init__(self, rounds: int, tick: Callable[[], None] = lambda: None, whole_runs: bool = False):
-        self._rounds = rounds
+        self._settings = [] if rounds == REPETITIONS else [f"PRL_TURN_ROUNDS={rounds}"]
+        self._reverses = rounds != REPETITIONS
         self._tick = tick
         self.whole_runs = whole_runs
-        self._all_fit = False
+        self._all_fit = rounds == REPETITIONS
 
     def run(self, launches: Sequence[Launch]) -> None:
         """Runs all launches to their end. Where memory is short, they take turns in several batches."""
@@ -95,7 +99,7 @@ class TurnTaking:
     def _start_all(self, launches: list[Launch]) -> list[Launch]:
         for launch in launches:
             launch.started_alone = len(launches) == 1
-            launch.program.start([f"PRL_TURN_ROUNDS={self._rounds}", *launch.command])
+            launch.program.start([*self._settings, *launch.command])
         for launch in launches:
             with _noting_failure(launch):
                 launch.program.await_answer(launch.allowed_seconds(), self._tick)
@@ -115,7 +119,7 @@ class TurnTaking:
     def _take_turns(self, alive: list[Launch]) -> None:
         series = Series(self._turn)
         while not series.failed.issuperset(alive):
-            series.run_pass(alive)
+            series.run_pass(alive if self._reverses else order_of_pass(alive, series.passes))
 
     def _turn(self, launch: Launch, _index: int) -> bool | None:
         """Returns None once the launch needs no further turn, which takes it out of the series."""

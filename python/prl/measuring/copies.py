@@ -39,16 +39,17 @@ class Copies(WarmProgram):
         for other in self._others:
             other.give(job)
 
-    def await_answer(self, seconds: float, tick: Callable[[], None]) -> Any:
-        """Waits in a thread for each copy, so that its clock stops when it has finished its own turn."""
+    def _await_all(self, wait: Callable[..., Any], seconds: float, tick: Callable[[], None]) -> Any:
+        """Waits in a thread for each copy, so that its clock stops when it has finished its own work."""
         with ThreadPoolExecutor(len(self._others) + 1) as pool:
-            answers = [pool.submit(other.await_answer, seconds, lambda: None) for other in self._others]
-            own_answer = super().await_answer(seconds, tick)
+            answers = [pool.submit(wait, other, seconds, lambda: None) for other in self._others]
+            own_answer = wait(self, seconds, tick)
         for answer in answers:
             answer.result()
         return own_answer
 
+    def await_answer(self, seconds: float, tick: Callable[[], None]) -> Any:
+        return self._await_all(WarmProgram.await_answer, seconds, tick)
+
     def await_end(self, seconds: float, tick: Callable[[], None]) -> None:
-        super().await_end(seconds, tick)
-        for other in self._others:
-            other.await_end(seconds, tick)
+        self._await_all(WarmProgram.await_end, seconds, tick)
