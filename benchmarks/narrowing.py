@@ -1,25 +1,28 @@
 """Launches a small selection of benchmarks again and again, until the intervals of its speedups are narrow.
 
 A core of a shared machine can be slow for seconds. One launch fits into such a spell, and its repetitions then agree
-on a speedup that the next launch does not repeat. So each launch gives one value, and only several can end the
-measurement early.
+on a speedup that the next launch does not repeat. So each launch gives one value, and the measurement ends early only
+at the looks of prl/measuring/estimates.py.
 """
 
 from __future__ import annotations
 
+import math
 import shlex
 import time
-from collections import Counter
-from collections.abc import Callable, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from benchmarks.speedup import LAUNCH, summarise
 from benchmarks.table import short_name
+from prl.measuring.decisions import may_stop
 from prl.measuring.estimates import half_width
+from prl.measuring.series import Series, another_pass_fits, spread
 from prl.suite_path import PROGRAM_AS_TYPED
 
 MOST_ROWS = 8
-_FEWEST_LAUNCHES = 5
+_SELECTION = "selection"  # the only subject of the series
 TIME_LIMIT_SECONDS = 25.0
 _HALF_WIDTH = 0.03
 
@@ -34,15 +37,16 @@ def _wide_rows(summary: Sequence[Result]) -> list[str]:
     return [short_name(row["name"]) for row in with_speedup if not half_width(row["estimate"]) <= _HALF_WIDTH]
 
 
-def _renumber(results: list[Result]) -> None:
-    """Sorts and numbers the repetitions as if one launch had run them all."""
-    totals = Counter(result["name"] for result in results)
-    names = list(totals)
-    results.sort(key=lambda result: names.index(result["name"]))
-    seen: Counter[str] = Counter()
-    for result in results:
-        result.update(repetitions=totals[result["name"]], repetition_index=seen[result["name"]])
-        seen[result["name"]] += 1
+def _joined(launches: Sequence[Launch]) -> Launch:
+    """Sorts and numbers the repetitions as if one launch had run them all. Only the last launch can have failed."""
+    by_name = defaultdict(list)
+    for number, (document, _) in enumerate(launches):
+        for result in document["benchmarks"]:
+            by_name[result["name"]].append(result | {LAUNCH: number})
+    results = []
+    for own in by_name.values():
+        results += [result | {"repetitions": len(own), "repetition_index": index} for index, result in enumerate(own)]
+    return launches[0][0] | {"benchmarks": results}, launches[-1][1]
 
 
 def launch_until_narrow(
@@ -50,21 +54,20 @@ def launch_until_narrow(
 ) -> Launch:
     """The joined results of all launches. `keep` gets them before each further launch, so Ctrl-C loses only one."""
     started = time.monotonic()
-    document, failures = launch()
-    launches = 1
-    while not failures:
-        summary = summarise(document["benchmarks"])
-        has_speedup = any("estimate" in row for row in summary)
-        is_narrow = launches >= _FEWEST_LAUNCHES and not _wide_rows(summary)
-        seconds_with_another = (time.monotonic() - started) * (launches + 1) / launches
-        if not has_speedup or is_narrow or seconds_with_another > seconds:
-            break
-        keep(document)
-        further, failures = launch()
-        document["benchmarks"] += [result | {LAUNCH: launches} for result in further["benchmarks"]]
-        _renumber(document["benchmarks"])
-        launches += 1
-    return document, failures
+
+    def needs_another(samples: Mapping[str, Sequence[Launch]]) -> list[str]:
+        if launches := samples[_SELECTION]:
+            document, failures = _joined(launches)
+            estimates = [row["estimate"] for row in summarise(document["benchmarks"]) if "estimate" in row]
+            is_narrow = all(may_stop(estimate, precision=_HALF_WIDTH) for estimate in estimates)
+            if failures or is_narrow or not another_pass_fits(len(launches), time.monotonic() - started, seconds):
+                return []
+            keep(document)
+        return [_SELECTION]
+
+    series = Series(lambda *_: launch(), {_SELECTION: 1}, [needs_another], math.inf)
+    list(spread(series))
+    return _joined(series.samples[_SELECTION])
 
 
 def width_note(summary: Sequence[Result]) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from statistics import median
 from typing import Any
 
@@ -32,7 +32,7 @@ _SERIAL_ROWS = (
     (r"([^/]+/round)/\w+/workers:\d+(?:/ranks:\d+)?(.*)", r"\1/serial/workers:1\2"),
     (r"(a2c/step_cost)/\w+/workers:\d+(.*)", r"\1/serial/workers:1\2"),
     (r"(team/.*)/\w+", r"\1/serial"),
-    (r"plain_ppo/.*", "plain_ppo/serial/workers:1/plain"),
+    (r"plain_ppo/.*?(/busy:\w+)?", r"plain_ppo/serial/workers:1/plain\1"),
     (r"tabular/(?:partition|unsynchronised)/.*", "tabular/serial/model"),
     (r"tabular/(?:replay|pool)/.*", "tabular/serial/pool"),
     (r"(tabular/\w*agents|collection/rollouts)/.*", r"\1/serial/workers:1"),
@@ -79,12 +79,12 @@ def wall_rate(result: dict[str, Any]) -> float:
     return rate_of(converted)
 
 
-def _speedups_of_launches(own: Sequence[dict[str, Any]], rates: list[float], serial_rates: list[float]) -> list[float]:
-    """The median ratio of each launch. Its repetitions share the launch's luck, so they count as one value."""
-    ratios = defaultdict(list)
-    for repetition, rate, serial_rate in zip(own, rates, serial_rates, strict=False):
-        ratios[repetition.get(LAUNCH, 0)].append(rate / serial_rate)
-    return [median(of_launch) for of_launch in ratios.values()]
+def median_by_launch(repetitions: Sequence[dict[str, Any]], values: Iterable[float]) -> dict[int, float]:
+    """One value for each launch, since its repetitions share the launch's luck."""
+    by_launch = defaultdict(list)
+    for repetition, value in zip(repetitions, values, strict=False):
+        by_launch[repetition.get(LAUNCH, 0)].append(value)
+    return {launch: median(own) for launch, own in by_launch.items()}
 
 
 def _add_speedup(result: dict[str, Any], own: Sequence[dict[str, Any]], serial: Sequence[dict[str, Any]]) -> None:
@@ -97,10 +97,12 @@ def _add_speedup(result: dict[str, Any], own: Sequence[dict[str, Any]], serial: 
     serial_rates = [repetition[units[0]] for repetition in serial]
     if own[0].get(SERIAL_RATE):
         serial_rates = [repetition[SERIAL_RATE] for repetition in own]
-    of_launches = _speedups_of_launches(own, rates, serial_rates)
+    ratios = (rate / serial_rate for rate, serial_rate in zip(rates, serial_rates, strict=False))
+    of_launches = list(median_by_launch(own, ratios).values())
     result["launches"] = len(of_launches)
     if len(of_launches) > 1:
-        result["estimate"] = speedup(of_launches, [1.0] * len(of_launches), error=ERROR)
+        # The interval leaves room for the looks at which narrowing.py may have stopped.
+        result["estimate"] = speedup(of_launches, [1.0] * len(of_launches))
     elif min(len(rates), len(serial_rates)) >= FEWEST:
         result["estimate"] = speedup(rates, serial_rates, error=ERROR)
     else:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import argparse
 import shutil
 import sys
-import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -52,7 +51,7 @@ def _limit_rows(build: Path) -> list[Benchmark]:
 
 def measure(chosen: Sequence[Benchmark], arguments: argparse.Namespace) -> int:
     """Runs the passes, prints the answers, and returns the exit status. Every finished pass is kept."""
-    passes = arguments.repetitions if arguments.exact_repetitions else measuring.PASSES
+    passes = arguments.repetitions if arguments.exact_repetitions else None
     folder = arguments.output
     timed = [*chosen, *_limit_rows(arguments.build)]
     shares = Shares(arguments.build)
@@ -60,17 +59,14 @@ def measure(chosen: Sequence[Benchmark], arguments: argparse.Namespace) -> int:
     watch = LoadWatch()
     document: dict[str, Any] = {"context": {}, "benchmarks": []}
     failures = []
-    started = time.monotonic()
-    for number in range(passes):
-        print(f"bench: pass {number + 1} of {passes} over {len(timed)} benchmarks", flush=True)
-        failures += measuring.add_pass(timed, number, arguments.min_time, document)
+    print(f"bench: {passes or f'up to {measuring.PASSES}'} passes over {len(timed)} benchmarks", flush=True)
+    for number, failed in enumerate(measuring.in_passes(timed, passes, arguments.min_time, document)):
+        failures += failed
         shares.add_to(document["benchmarks"])
         load = watch.load()
         document["context"] |= {"cpu": cpu, "other_load": load.others, "steal": load.steal}
         write_json(folder / SAMPLES, document)
-        if not arguments.exact_repetitions and measuring.is_out_of_time(number + 1, time.monotonic() - started):
-            print("bench: another pass would end after more than ten minutes")
-            break
+        print(f"bench: pass {number + 1} is done", flush=True)
     if write_summary(folder, [document]):
         if not shares.why_not:
             shutil.copy(LIMITS_FILE, folder)

@@ -6,6 +6,7 @@ that cannot share a launch, such as those with and without MPI, follow each othe
 
 from __future__ import annotations
 
+import math
 import time
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
@@ -21,6 +22,7 @@ from benchmarks.repetitions import is_measurement, repeated
 from benchmarks.serial_turns import time_in_turns
 from benchmarks.speedup import LAUNCH
 from prl.launcher import BenchmarkError
+from prl.measuring.series import Series, another_pass_fits, spread
 
 Document = dict[str, Any]
 
@@ -93,7 +95,7 @@ def _documents(rows: Sequence[Benchmark], min_seconds: float) -> Iterator[Docume
 
 def is_out_of_time(passes: int, seconds: float) -> bool:
     """Whether a slow machine should omit the remaining passes."""
-    return _FEWEST_PASSES <= passes < PASSES and seconds * (passes + 1) / passes > _MOST_SECONDS
+    return _FEWEST_PASSES <= passes < PASSES and not another_pass_fits(passes, seconds, _MOST_SECONDS)
 
 
 def add_pass(rows: Sequence[Benchmark], number: int, min_seconds: float, document: Document) -> list[str]:
@@ -107,3 +109,22 @@ def add_pass(rows: Sequence[Benchmark], number: int, min_seconds: float, documen
         except BenchmarkError as error:
             failures.append(str(error))
     return failures
+
+
+def in_passes(
+    rows: Sequence[Benchmark], passes: int | None, min_seconds: float, document: Document
+) -> Iterator[list[str]]:
+    """Adds so many passes to the document, or else PASSES as far as time allows. Yields what failed in each."""
+    started = time.monotonic()
+    launches = [tuple(launch) for launch in _launches(rows)]
+
+    def wants_more(_: object) -> list[tuple[Benchmark, ...]]:
+        is_done = passes or series.passes == PASSES or is_out_of_time(series.passes, time.monotonic() - started)
+        return [] if is_done else launches
+
+    def take(launch: tuple[Benchmark, ...], number: int) -> list[str]:
+        return add_pass(launch, number, min_seconds, document)
+
+    series = Series(take, dict.fromkeys(launches, passes or _FEWEST_PASSES), [wants_more], math.inf)
+    for _ in spread(series):
+        yield [failure for by_pass in series.samples.values() for failure in by_pass[-1]]

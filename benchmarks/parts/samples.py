@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Mapping
-from statistics import median
 from typing import Any
 
 from benchmarks.limits.bounds import measured_seconds
-from benchmarks.speedup import LAUNCH, SERIAL_RATE, wall_rate
+from benchmarks.speedup import LAUNCH, SERIAL_RATE, median_by_launch, wall_rate
 from benchmarks.table import short_name, was_not_run
 from prl.measuring.estimates import ERROR, typical
 from prl.statistics import Estimate
@@ -37,10 +36,7 @@ class Samples:
             raise ValueError("no benchmark has a result")
 
     def _by_launch(self, name: str, quantity: Callable[[Result], float]) -> dict[int, float]:
-        values = defaultdict(list)
-        for result in self._results[name]:
-            values[result[LAUNCH]].append(quantity(result))
-        return {launch: median(own) for launch, own in values.items()}
+        return median_by_launch(self._results[name], map(quantity, self._results[name]))
 
     def seconds(self, name: str) -> Estimate | None:
         return _estimate(self._by_launch(name, measured_seconds))

@@ -11,6 +11,7 @@ import pytest
 from benchmarks import narrowing, run_all
 from benchmarks.programs import Benchmark, BenchmarkError
 from benchmarks.speedup import summarise
+from prl.measuring.estimates import ERROR, LOOKS, half_width, typical
 
 SERIAL = "ppo/round/serial/workers:1/manual_time"
 THREADS = "ppo/round/threads/workers:2/manual_time"
@@ -40,16 +41,21 @@ def test_a_first_launch_within_a_slow_spell_does_not_decide(measure):
     assert summary[1]["speedup"] == pytest.approx(1.34, rel=0.02)
 
 
-def test_the_interval_covers_the_truth_although_launches_differ(measure):
+def test_the_interval_covers_the_truth_also_where_it_stopped_early(measure):
     generator = random.Random(1)
-    luck = (1.5 * math.exp(generator.gauss(0, 0.05)) for _ in count())
-    estimates = [measure(luck)[0][1]["estimate"] for _ in range(100)]
-    assert sum(estimate.low <= 1.5 <= estimate.high for estimate in estimates) >= 0.93 * len(estimates)
+    luck = (1.5 * math.exp(generator.gauss(0, 0.03)) for _ in count())
+    estimates = [measure(luck, seconds=28)[0][1]["estimate"] for _ in range(200)]
+    early = [estimate for estimate in estimates if estimate.n < 14]
+    for some in (estimates, early):
+        assert sum(estimate.low <= 1.5 <= estimate.high for estimate in some) >= 0.95 * len(some) > 20
 
 
 def test_a_steady_machine_ends_early_and_without_a_note(measure):
-    summary, seconds = measure(cycle([1.33, 1.34]))
-    assert seconds < 15 and narrowing.width_note(summary) == ""
+    summary, seconds = measure(cycle([1.33, 1.34]), seconds=100)
+    assert seconds == 2 * LOOKS[0] and narrowing.width_note(summary) == ""
+    # An early stop spends only a part of the 5 % of error.
+    planned = typical(([1.33, 1.34] * 7)[: LOOKS[0]], error=ERROR)
+    assert half_width(summary[1]["estimate"]) > 1.5 * half_width(planned)
 
 
 def test_an_interval_that_stays_wide_ends_in_time_and_is_named(measure):

@@ -34,7 +34,7 @@ def compared(ratio: Estimate) -> Side:
     return Side.WITHIN if equal else side_of(ratio, 1.0, 1.0)
 
 
-def may_stop(ratio: Estimate, threshold: float | None = None) -> bool:
+def may_stop(ratio: Estimate, threshold: float | None = None, precision: float = PRECISION) -> bool:
     """Whether this is a look at which the ratio is precise enough, or clear of a claim's threshold."""
     decided = threshold is not None and side_of(ratio, threshold, threshold) is not Side.UNDECIDED
-    return ratio.n in LOOKS and (decided or half_width(ratio) <= PRECISION)
+    return ratio.n in LOOKS and (decided or half_width(ratio) <= precision)

@@ -26,6 +26,11 @@ def order_of_pass(rows: Sequence[_Any], index: int) -> list[_Any]:
     return list(rows) if index % 2 == 0 else list(reversed(rows))
 
 
+def another_pass_fits(passes: int, seconds: float, limit_seconds: float) -> bool:
+    """Whether one more pass would end within the limit, if it lasted as long as the average of those so far."""
+    return seconds * (passes + 1) <= limit_seconds * passes
+
+
 @dataclass
 class Series(Generic[Key, Sample]):
     """Samples of subjects in passes. `take` gives one sample, or None for a failure, which drops the subject."""
