@@ -10,6 +10,7 @@ import os
 import signal
 import sys
 import threading
+import time
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
@@ -24,6 +25,7 @@ from prl.suite_path import prefer_users_modules
 if TYPE_CHECKING:
     from prl.env_host.atari import AtariBatch
     from prl.env_host.batch import Batch
+    from prl.env_host.replay import Hosted
     from prl.env_host.vector_batch import VectorBatch
 
 REQUESTS, ANSWERS, MEMORY, LIFELINE = range(3, 7)
@@ -31,6 +33,7 @@ MODULE_MEMORY = 7
 # The same signals as in parallel/transport/stop_signals.hpp.
 STOP_SIGNALS = ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGXCPU")
 _SLOW_EXIT_SECONDS = 1.0
+_LONGEST_NUMBER = 16
 
 
 def answer(text: str) -> None:
@@ -86,6 +89,11 @@ def prepare_process() -> None:
 def make_batch(
     name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack
 ) -> Batch | AtariBatch | VectorBatch:
+    batch: Batch | AtariBatch | VectorBatch = _host(name, count, arguments, closing).batch
+    return batch
+
+
+def _host(name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack) -> Hosted:
     # NumPy and Gymnasium stay until the exit, and searching their objects for garbage takes a fifth of a short run.
     gc.disable()
     # These modules are imported here, so that a missing package is reported like any other error.
@@ -94,6 +102,7 @@ def make_batch(
     from prl.env_host.constructor_seeds import ConstructorSeeds
     from prl.env_host.instance_check import instance_warnings
     from prl.env_host.loading import Factory, is_vector, keywords_of
+    from prl.env_host.replay import Hosted
     from prl.env_host.unseeded_generators import start_noting, start_noting_spaces, watch_global_seeds
     from prl.env_host.vector_batch import VectorBatch
 
@@ -105,13 +114,20 @@ def make_batch(
     if name.startswith("ALE/"):
         if setting.info_keys or setting.ignored or setting.images == "none":
             raise ContractError("--log-info, --ignore-keys and --images none are for gym: and py: environments")
-        return AtariBatch(name, count, keywords_of(arguments), setting.rescale)
+        return Hosted(AtariBatch(name, count, keywords_of(arguments), setting.rescale))
     start_noting()
     start_noting_spaces()
     watch_global_seeds()
     seeding = ConstructorSeeds(setting.seed)
     with seeding.importing():
         factory = Factory(name, arguments, setting.rescale, setting.order)
+
+    def make_another(offset: int) -> Batch | VectorBatch:
+        with seeding.constructing(first + offset):
+            made = factory.first(first + offset, 1)
+        closing.callback(ending.close, made)
+        return VectorBatch(made, setting, None) if is_vector(made) else Batch([made], setting)
+
     environments: list[Any] = []
     for index in range(first, first + count):
         answer("P")
@@ -121,19 +137,19 @@ def make_batch(
             remake = (lambda seeds: factory.call(first, num_envs=count, seed=seeds)) if factory.takes("seed") else None
             vector = VectorBatch(made, setting, remake)
             closing.callback(ending.close, vector)
-            return vector
+            return Hosted(vector, made, make_another)
         environments.append(made)
         closing.callback(ending.close, made)
     if setting.autoreset != "auto":
         raise ContractError("--autoreset is for a vector environment, and prl resets this one itself: omit it")
     batch = Batch(environments, setting)
     batch.warnings = instance_warnings(environments[0], factory, seeding, setting, lambda: answer("P"))
-    return batch
+    return Hosted(batch, environments[0], make_another)
 
 
 def _load_module(alone: bool) -> dict[bytes, Callable[[], Any]]:
     """Returns what serves each of the module's requests. Such a function returns its answer, or None for 'done'."""
-    gc.disable()  # as in make_batch()
+    gc.disable()  # as in _host()
     from prl.env_host.network.hosting import load
 
     gc.freeze()
@@ -162,15 +178,28 @@ def _serve_module_alone() -> None:
         last_answer = by_request[request]() or b"\0"
 
 
-def _serve_timing(batch: Any, shared: Any, time_limit: int) -> None:
-    from prl.env_host.step_timing import time_steps
+def _serve_examination(request: bytes, hosted: Hosted, shared: Any, time_limit: int, began: float) -> None:
+    """Serves the requests to the interpreter that has described the spaces."""
+    from prl.env_host.replay import ReplayCheck
 
-    answer("D" + time_steps(batch, shared, time_limit, lambda: answer("P")))
+    check = ReplayCheck(hosted, shared, time_limit, began)
+    while request:
+        if request == b"t":
+            from prl.env_host.step_timing import time_steps
+
+            answer("D" + time_steps(hosted.batch, shared, time_limit, lambda: answer("P")))
+        elif request == b"v":
+            answer("D" + check.alone())
+        else:
+            answer("D" + check.beside_another(int(os.read(REQUESTS, _LONGEST_NUMBER))))
+        request = await_request(b"")
 
 
 def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.ExitStack) -> None:
     first_path = list(sys.path)
-    batch = make_batch(name, count, arguments, closing)
+    began = time.monotonic()
+    hosted = _host(name, count, arguments, closing)
+    batch = hosted.batch
     stop_mujoco_timers()
     description = batch.description
     answer(f"D{dataclasses.replace(description, warnings=description.warnings + caller.warnings(name))}")
@@ -178,10 +207,10 @@ def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
     if not first_request:
         return
     shared = batch.map(MEMORY)
-    if first_request == b"t":
-        _serve_timing(batch, shared, split_words(arguments)[0].time_limit)
+    if first_request in (b"t", b"v"):
+        _serve_examination(first_request, hosted, shared, split_words(arguments)[0].time_limit, began)
         return
-    run: Any = batch.run  # Atari games have images, so their policy is never loaded
+    run = batch.run
     advance, last_answer = None, b"\0"
     of_module: dict[bytes, Callable[[], Any]] = {}
     run(shared)

@@ -17,6 +17,7 @@ class SharedBatch:
 
     def __init__(self, descriptor: int, count: int, observation_size: int, action_size: int, infos: int = 0) -> None:
         self._memory = mmap.mmap(descriptor, 0)
+        self.size = len(self._memory)
         self._used = 0
         self.progress = self._place(np.uint64, 1).data
         self.reset_seconds: Any = self._place(np.float64, 1).data

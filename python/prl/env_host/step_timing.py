@@ -14,12 +14,9 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, NamedTuple
 
-import numpy as np
-
 from prl import process_tree
-from prl.env_host.actions import head_of
-from prl.env_host.shared_batch import LAST_STEP, RESET, STEP, SharedBatch
-from prl.env_host.world import REWARD
+from prl.env_host.random_player import RandomPlayer
+from prl.env_host.shared_batch import SharedBatch
 
 if TYPE_CHECKING:
     from prl.env_host.batch import Batch
@@ -32,45 +29,6 @@ _WINDOW_SECONDS = 0.01
 _MOST_READINGS = 5
 _MOST_STEPS_OF_WINDOW = 32
 _LEAST_SLEEPING_SHARE = 0.3  # as in parallel/host/sleep_watch.cpp
-
-
-class _RandomPlayer:
-    """Takes random legal actions in a batch of one environment."""
-
-    def __init__(self, batch: Batch, shared: SharedBatch, time_limit: int) -> None:
-        self._batch = batch
-        self._shared = shared
-        self._time_limit = time_limit
-        self._elapsed = 0
-        self._generator = np.random.default_rng(0)
-        description = batch.description
-        self._kind, self._counts = head_of(description.action_space)
-        choices = sum(self._counts)
-        rows = shared.observations.reshape(max(1, description.agents), -1)
-        self._masks = np.ones((len(rows), choices), np.float32)
-        if description.agents and self._kind == "discrete":
-            self._masks = rows[:, REWARD - choices : REWARD]
-        elif description.mask_source != "none":
-            self._masks = rows[:, -choices:]
-        shared.commands[0] = RESET
-        batch.run(shared)
-        batch.stop_watching()
-
-    def step(self) -> float:
-        """Returns the CPU time that this thread has spent in the environment."""
-        actions = self._generator.uniform(-1, 1, self._masks.shape)
-        if self._kind != "box":
-            scores = np.where(self._masks, actions, -np.inf)
-            heads = np.split(scores, np.cumsum(self._counts)[:-1], axis=1)
-            actions = np.stack([head.argmax(axis=1) for head in heads], axis=1)
-        self._shared.actions[0] = actions.ravel()
-        self._elapsed += 1
-        self._shared.commands[0] = LAST_STEP if self._elapsed == self._time_limit else STEP
-        began = time.thread_time()
-        self._batch.run(self._shared)
-        if self._shared.ends[0]:
-            self._elapsed = 0
-        return time.thread_time() - began
 
 
 class _Clocks(NamedTuple):
@@ -107,7 +65,7 @@ def _read_clocks() -> _Clocks:
     return clocks
 
 
-def _time_window(player: _RandomPlayer) -> tuple[float, float]:
+def _time_window(player: RandomPlayer) -> tuple[float, float]:
     """The seconds for which a step sleeps and for which it computes. The first is 0 unless it blocks."""
     before = _read_clocks()
     steps = 0
@@ -131,7 +89,9 @@ def time_steps(batch: Batch, shared: SharedBatch, time_limit: int, show_progress
     start_seconds = _read_clocks().running
     continued: list[int] = []
     signal.signal(signal.SIGCONT, lambda number, _frame: continued.append(number))
-    player = _RandomPlayer(batch, shared, time_limit)
+    player = RandomPlayer(batch, shared, time_limit)
+    player.reset(0)
+    batch.stop_watching()
     show_progress()
     player.step()  # The first step may load or compile something.
     windows: list[tuple[float, float]] = []

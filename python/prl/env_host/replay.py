@@ -1,0 +1,147 @@
+"""The replay check: does one seed with the same actions give the same episodes twice, also beside a second instance?
+
+It steps instances as the training does, in the interpreter that has described the spaces and is never trained in.
+runner/cli/replay_check.cpp limits its time, and words the warnings.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import time
+import zlib
+from collections.abc import Callable, Iterator
+from typing import Any, NamedTuple
+
+from prl.env_host import warn
+from prl.env_host.random_player import RandomPlayer
+from prl.env_host.rendering import rendering_warning
+from prl.env_host.shared_batch import SharedBatch
+from prl.env_host.warn import Kind, layers_of
+
+_SEED, _OTHER_SEED = 11, 22
+# The first episodes are truncated, so that a play has several resets however long the episodes are.
+_FIRST_STEPS, _SHORT_EPISODE = 24, 4
+_MOST_STEPS = 128
+_SECONDS_OF_FIRST_STEPS, _SECONDS_OF_PLAY = 0.3, 0.05
+# Two seeds that agree on so many different first observations do not agree by chance.
+_TELLING_STARTS = 5
+# These watches look at variables. After a failure, their finding names a likely cause.
+_CAUSES = (Kind.OWN_GENERATOR, Kind.TORCH_RANDOM, Kind.GLOBAL_RANDOM, Kind.SHARED_VARIABLE)
+
+# A checksum of the observation, the reward's bytes, and the flags of an episode's end.
+_Step = tuple[int, bytes, int]
+
+
+class Hosted(NamedTuple):
+    batch: Any
+    first: Any = None  # the batch's first environment, or its vector environment
+    make_another: Any = None  # makes a batch of one instance, whose number is higher than the first's by its argument
+
+
+@contextlib.contextmanager
+def _without_output() -> Iterator[None]:
+    """What these instances print would be taken for the training's output."""
+    saved = {descriptor: os.dup(descriptor) for descriptor in (1, 2)}
+    with open(os.devnull, "wb") as nowhere:
+        for descriptor in saved:
+            os.dup2(nowhere.fileno(), descriptor)
+    try:
+        yield
+    finally:
+        for descriptor, copy in saved.items():
+            os.dup2(copy, descriptor)
+            os.close(copy)
+
+
+def _play(player: RandomPlayer, seed: int, steps: int, between: Callable[[], object] = tuple) -> Iterator[_Step]:
+    shared = player.shared
+    player.reset(seed)
+    yield zlib.crc32(shared.observations), b"", 1
+    for step in range(1, steps + 1):
+        between()
+        player.step(truncate=step <= _FIRST_STEPS and step % _SHORT_EPISODE == 0)
+        yield zlib.crc32(shared.observations), shared.rewards.tobytes(), shared.ends[0]
+
+
+def _first_play(player: RandomPlayer) -> list[_Step]:
+    """Plays as many steps as there is time for. The first is not counted, since it may load or compile something."""
+    play = _play(player, _SEED, _MOST_STEPS)
+    steps = [next(play), next(play)]
+    began = time.monotonic()
+    for step in play:
+        steps.append(step)
+        if time.monotonic() - began > (_SECONDS_OF_FIRST_STEPS if len(steps) <= _FIRST_STEPS else _SECONDS_OF_PLAY):
+            break
+    return steps
+
+
+def _freeze_statistics(environment: Any) -> None:
+    """Wrappers that normalise remember earlier episodes, and have a warning of their own."""
+    for layer in layers_of(environment):
+        if hasattr(type(layer), "update_running_mean"):
+            layer.update_running_mean = False
+
+
+class ReplayCheck:
+    """Each public method returns the answer to one request: a verdict, the seconds so far, and what else was found."""
+
+    def __init__(self, hosted: Hosted, shared: SharedBatch, time_limit: int, began: float) -> None:
+        self._batch, self._environment, self._make_another = hosted
+        self._began = began  # when the interpreter began to load
+        self._time_limit = time_limit
+        self._player = RandomPlayer(self._batch, shared, time_limit)
+        self._steps: list[_Step] = []
+        self._rendering = ""
+
+    def alone(self) -> str:
+        return self._answer(self._verdict_alone)
+
+    def beside_another(self, offset: int) -> str:
+        return self._answer(lambda: self._verdict_beside_another(offset))
+
+    def _answer(self, judge: Callable[[], str]) -> str:
+        verdict = "unchecked"
+        # The training reports an error with a record, if its own steps meet it.
+        with _without_output(), contextlib.suppress(Exception):
+            verdict = judge()
+        kind, cause = next(((kind, text) for kind, text in warn.unsent if kind in _CAUSES), (-1, ""))
+        return f"{verdict} {time.monotonic() - self._began} {int(kind)}\n{cause}\n{self._rendering}"
+
+    def _repeats(self, seed: int, between: Callable[[], object] = tuple) -> bool:
+        return list(_play(self._player, seed, len(self._steps) - 1, between)) == self._steps
+
+    def _verdict_alone(self) -> str:
+        description = self._batch.description
+        if description.vectorised and description.warnings:
+            return "unchecked"  # Its members keep statistics, or it takes no seeds, and the user has been told.
+        _freeze_statistics(self._environment)
+        self._steps = _first_play(self._player)
+        self._rendering = rendering_warning(self._environment, self._player.step, description.image is not None)
+        if not self._repeats(_SEED):
+            return "unrepeatable"
+        starts = {observation for observation, _, end in self._steps if end}
+        # A vector environment's members cannot be truncated, so those observations are no first ones.
+        if len(starts) >= _TELLING_STARTS and not description.vectorised and self._repeats(_OTHER_SEED):
+            return "same-for-all-seeds"
+        return "passed"
+
+    def _verdict_beside_another(self, offset: int) -> str:
+        # A run has one vector environment in each interpreter. Two show something only if they hold their members.
+        if self._batch.description.vectorised and not hasattr(layers_of(self._environment)[-1], "envs"):
+            return "passed"
+        another = self._make_another(offset)
+        with open(os.memfd_create("prl-replay"), "wb") as memory:
+            memory.truncate(self._player.shared.size)
+            player = RandomPlayer(another, another.map(memory.fileno()), self._time_limit)
+        others_play = _play(player, _OTHER_SEED, _MOST_STEPS)
+
+        def step_other() -> None:
+            # Another seed may meet an error of its own. That ends the other play, and decides nothing.
+            with contextlib.suppress(Exception):
+                next(others_play)
+
+        with contextlib.suppress(Exception):
+            if self._repeats(_SEED, step_other):
+                return "passed"
+        return "disturbed"
