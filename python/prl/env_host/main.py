@@ -50,6 +50,11 @@ def _send_warnings() -> None:
         answer(f"W{chr(ord('0') + kind)}{text}")
 
 
+def _tell_limit(seconds: float) -> None:
+    _send_warnings()
+    answer(f"X{seconds}")
+
+
 def _report_slow_exit() -> None:
     ending.warn_of_leftovers()
     _send_warnings()
@@ -102,6 +107,7 @@ def _host(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
     from prl.env_host.constructor_seeds import ConstructorSeeds
     from prl.env_host.instance_check import instance_warnings
     from prl.env_host.loading import Factory, is_vector, keywords_of
+    from prl.env_host.numbering import advice_if_failing, base_warnings
     from prl.env_host.replay import Hosted
     from prl.env_host.unseeded_generators import start_noting, start_noting_spaces, watch_global_seeds
     from prl.env_host.vector_batch import VectorBatch
@@ -125,25 +131,30 @@ def _host(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
     def make_another(offset: int) -> Batch | VectorBatch:
         with seeding.constructing(first + offset):
             made = factory.first(first + offset, 1)
-        closing.callback(ending.close, made)
+        closing.callback(ending.close_within, made, setting.close_seconds, _tell_limit)
         return VectorBatch(made, setting, None) if is_vector(made) else Batch([made], setting)
 
     environments: list[Any] = []
+    closing.callback(_tell_limit, setting.close_seconds)  # for the interpreter's exit, which comes last
     for index in range(first, first + count):
-        answer("P")
+        answer("P" + advice_if_failing(factory, setting, index))
         with seeding.constructing(index):
             made = factory.single(factory.call(index)) if environments else factory.first(index, count)
+        answer("P")
         if is_vector(made):
             remake = (lambda seeds: factory.call(first, num_envs=count, seed=seeds)) if factory.takes("seed") else None
             vector = VectorBatch(made, setting, remake)
-            closing.callback(ending.close, vector)
+            closing.callback(ending.close_within, vector, count * setting.close_seconds, _tell_limit)
+            warnings = vector.description.warnings + base_warnings(factory, setting)
+            vector.description = dataclasses.replace(vector.description, warnings=warnings)
             return Hosted(vector, made, make_another)
         environments.append(made)
-        closing.callback(ending.close, made)
+        closing.callback(ending.close_within, made, setting.close_seconds, _tell_limit)
     if setting.autoreset != "auto":
         raise ContractError("--autoreset is for a vector environment, and prl resets this one itself: omit it")
     batch = Batch(environments, setting)
     batch.warnings = instance_warnings(environments[0], factory, seeding, setting, lambda: answer("P"))
+    batch.warnings += base_warnings(factory, setting)
     return Hosted(batch, environments[0], make_another)
 
 
