@@ -1,7 +1,7 @@
 """Private copies of the global generators of `random` and `numpy.random`, for environments that use those.
 
 Such an environment is deterministic by itself, but would take numbers from its neighbours in the same interpreter, so
-results would depend on the number of workers. Exchanging the states is slow, and other environments are spared it.
+results would depend on the number of workers. Exchanging the states takes time, and other environments are spared it.
 """
 
 from __future__ import annotations
@@ -13,31 +13,32 @@ from typing import Any
 
 import numpy as np
 
+from prl.env_host.global_states import fastest_copier
 from prl.env_host.warn import Kind, warn
 
 TRIAL_STEPS = 3
 
 
-def _states() -> tuple[Any, Any]:
-    return random.getstate(), np.random.get_state()
+def _states() -> tuple[Any, ...]:
+    return fastest_copier().save()
 
 
 class _Isolated:
     def __init__(self, environment: Any) -> None:
         self._environment = environment
-        self._states = _states()
+        self._copier = fastest_copier()
+        self._states = self._copier.save()
 
     def step(self, action: Any) -> Any:
-        return self._call(self._environment.step, action)
+        self._copier.restore(self._states)
+        result = self._environment.step(action)
+        self._states = self._copier.save()
+        return result
 
     def reset(self) -> Any:
-        return self._call(self._environment.reset)
-
-    def _call(self, method: Callable[..., Any], *arguments: Any) -> Any:
-        random.setstate(self._states[0])
-        np.random.set_state(self._states[1])
-        result = method(*arguments)
-        self._states = _states()
+        self._copier.restore(self._states)
+        result = self._environment.reset()
+        self._states = self._copier.save()
         return result
 
 
