@@ -6,9 +6,11 @@
 
 #include "envs/external/python_host.hpp"
 #include "envs/external/step_timer.hpp"
+#include "envs/runtime/simulator_entry.hpp"
 #include "runner/cli/auto_workers.hpp"
 #include "runner/cli/memory_demand.hpp"
 #include "runner/io/checkpoint.hpp"
+#include "runner/loop/run_evaluation.hpp"
 #include "runner/process/interrupt.hpp"
 #include "runner/trainers/adaptive_rounds.hpp"
 
@@ -22,9 +24,25 @@ constexpr double kLargestShareOfMemory = 0.25;
 // An interpreter takes five open files, and two processes or threads. The rest is left to evaluations and others.
 constexpr rlim_t kShareOfLimitsEach = 16;
 
+// The most interpreters that the run's evaluations keep beside those of its training.
+int evaluation_interpreters(const RunConfiguration& c) {
+  const EvaluationSetting& evaluation = c.evaluation;
+  int episodes = std::max(evaluation.every_rounds > 0 ? evaluation.episodes : 0, evaluation.final_episodes);
+  if (evaluation.of_agents && evaluation.final_episodes == 0) episodes = std::max(episodes, c.environments);
+  const int parts = std::min(evaluation.threads, episodes);
+  if (parts == 0) return 0;
+  const int instances_of_part = std::min((episodes + parts - 1) / parts, kEvaluationBatch);
+  const int instances_each = evaluation_instances(c);
+  return parts * ((instances_of_part + instances_each - 1) / instances_each);
+}
+
+bool fits_memory(RunConfiguration c, const StepTiming& timing, int interpreters) {
+  c.workers = interpreters;
+  return (interpreters + evaluation_interpreters(c)) * timing.bytes <= kLargestShareOfMemory * memory_bytes();
+}
+
 int most_interpreters(const RunConfiguration& c, const StepTiming& timing) {
   double most = std::min(c.environments, kMostBlockingThreads);
-  most = std::min(most, kLargestShareOfMemory * memory_bytes() / std::max(1.0, timing.bytes));
   for (const auto resource : {RLIMIT_NOFILE, RLIMIT_NPROC}) {
     rlimit limit{};
     if (getrlimit(resource, &limit) != 0) continue;
@@ -55,7 +73,7 @@ int best_interpreters(const RunConfiguration& c, StepTiming timing) {
   if (timing.sleeping_seconds == 0.0) return c.workers;
   int best = c.workers;
   const int most = most_interpreters(c, timing);
-  for (int interpreters = c.workers + 1; interpreters <= most; ++interpreters) {
+  for (int interpreters = c.workers + 1; interpreters <= most && fits_memory(c, timing, interpreters); ++interpreters) {
     const double seconds = estimated_seconds(c, timing, interpreters);
     if (kLeastGain * seconds + kLeastSavedSeconds < estimated_seconds(c, timing, best)) best = interpreters;
   }

@@ -1,6 +1,7 @@
 """--workers auto times a Python environment's steps, and starts more interpreters than cores only if they block."""
 
 import pytest
+from imitated_machine import imitated
 from program import read_json, run
 from record_schema import faults_of
 
@@ -159,3 +160,14 @@ def test_other_steps_get_no_more_interpreters_than_cores(folders, name):
 def test_a_run_that_has_no_choice_takes_no_further_steps(folders):
     train(folders[0], "--env py:simulators.py:Remote", ROUNDS, "--envs 2 --workers auto", environment=SLOW)
     assert not (folders[0] / "steps-0").exists()
+
+
+def test_the_interpreters_of_evaluations_count_towards_the_memory(tmp_path):
+    # Each interpreter holds 0.1 to 0.2 GB, so a quarter of the memory is enough for four to eight of them.
+    (tmp_path / "simulators.py").write_text(f"{SIMULATORS}\nBALLAST = np.ones(12_500_000)")
+    (tmp_path / "limit").write_text(str(36 * 10**8))
+    machine = imitated(0, 2) | SLOW | {"FAKE_MEMORY_MAX": str(tmp_path / "limit")}
+    options = f"--env py:simulators.py:Remote {ROUNDS} --workers auto"
+    assert train(tmp_path, options, environment=machine)["configuration"]["workers"] == 4
+    # Beside four workers, each of the evaluation's six instances would get an interpreter.
+    assert train(tmp_path, options, "--final-episodes 6", environment=machine)["configuration"]["workers"] == 2
