@@ -16,6 +16,7 @@ from numpy.typing import ArrayLike
 from plots.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas, plain_ticks
 from plots.figures.drawing import GREY, has_user_size
 from plots.render.blocks import Figure
+from plots.render.cells import says_nothing
 from prl.statistics import Estimate
 
 _BEYOND_THE_AXIS = 1e12
@@ -44,6 +45,7 @@ class Panel:
 
 def line_through(label: str, colour: str, points: Mapping[Any, Estimate], form: str = "o-", **look: bool) -> Line:
     """The line through estimates, which are keyed by their places on the horizontal axis."""
+    points = {place: point for place, point in points.items() if not says_nothing(point)}
     values, lows, highs = np.reshape([(point.value, point.low, point.high) for point in points.values()], (-1, 3)).T
     return Line(label, colour, list(points), values, form, (lows, highs), **look)
 

@@ -15,7 +15,7 @@ from plots.estimates.measured import FAILED_CHECK, faults_of
 from plots.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas
 from plots.figures.drawing import BLACK, GREY, SLATE
 from plots.render.blocks import Figure, Table
-from plots.render.cells import unreached_cell
+from plots.render.cells import says_nothing, unreached_cell
 from plots.render.formats import Bounds, with_interval
 from prl.statistics import Estimate
 
@@ -34,6 +34,10 @@ class Dot:
     estimate: Estimate
     colour: str = SLATE
     meaning: str = ""  # what the legend says about the colour
+
+
+def _is_drawn(dot: Dot) -> bool:
+    return not (unreached_cell(dot.estimate) or says_nothing(dot.estimate))
 
 
 def _write(axes: Axes, text: str, place: float, letters: int = _LETTERS, side: str = "left", **look: Any) -> float:
@@ -82,7 +86,7 @@ def _draw_group(axes: Axes, heading: str, note: str, dots: Sequence[Dot], place:
         figures = with_interval(dot.estimate)
         below = _write(axes, label, place, max(20, _LETTERS - len(figures)))
         _write(axes, figures, place, side="right")
-        if not unreached_cell(dot.estimate):
+        if _is_drawn(dot):
             _draw_dot(axes, dot, below - 0.25)
         axes.axhline(below + 0.3, color=GREY, linewidth=0.3)
         place = below + 1.05
@@ -99,7 +103,7 @@ def dots_figure(
     logarithmic: bool = False,
 ) -> Figure:
     """Groups are keyed by a heading and a note, which may be empty. A dotted line stands at `mark`."""
-    estimates = [dot.estimate for dots in groups.values() for dot in dots if not unreached_cell(dot.estimate)]
+    estimates = [dot.estimate for dots in groups.values() for dot in dots if _is_drawn(dot)]
     axis_label = "\n".join(textwrap.fill(line, _BOLD_LETTERS) for line in quantity.splitlines())
 
     def draw(wide: bool) -> Figure:

@@ -77,7 +77,7 @@ def amended_counts(claims: Iterable[Judged], amendments: Amendments) -> tuple[in
 
 def amended_link(claims: Iterable[Judged], amendments: Amendments) -> Link:
     amended, changed = amended_counts(claims, amendments)
-    text = f"The criteria of {amended} claims were amended. For {changed}, an earlier one would give another verdict."
+    text = f"We changed the criteria of {amended} claims after seeing data. For {changed}, that changes the verdict."
     return Link(text, "amendments")
 
 

@@ -42,6 +42,10 @@ def _verdict_sentence(outcome: str, reason: str) -> str:
     return reason if outcome in (Kind.NOT_COMPARABLE.value, Kind.EXCEEDED.value, Kind.NOT_REACHED.value) else ""
 
 
+def _as_clause(sentence: str) -> str:
+    return f"t{sentence[1:]}" if sentence.startswith("The ") else sentence
+
+
 def _verdicts_as_text(table: Table) -> str:
     """Sentences that replace the columns of verdicts and reasons, or '' if the table must keep those columns."""
     rows_of_sentence: dict[str, list[str]] = {}
@@ -54,7 +58,7 @@ def _verdicts_as_text(table: Table) -> str:
     labels_are_unique = len({row.cells[0] for row in table.rows}) == len(table.rows)
     if "" in rows_of_sentence or not labels_are_unique:
         return ""
-    return " ".join(f"For {listed(labels)}: {sentence}" for sentence, labels in rows_of_sentence.items())
+    return " ".join(f"For {listed(labels)}, {_as_clause(text)}" for text, labels in rows_of_sentence.items())
 
 
 def speedups_first(table: Table) -> Table:

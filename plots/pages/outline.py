@@ -8,14 +8,16 @@ from collections.abc import Iterable
 
 from experiments.planning.page import Outline
 from plots.estimates.measured import Measured
+from plots.render.cells import says_nothing
 from plots.render.formats import inline, percent, percent_interval, with_interval
 
 PLACE = re.compile(r"\{(?P<id>[^{} ]+)(?P<percent> %)?(?P<seeds> seeds)?\}")
 
 
 def findings(outline: Outline, study: str, estimates: Iterable[Measured]) -> list[str]:
-    """Fills in the findings. Omits any whose estimate is missing, is not finite, missed its target or fails a check."""
-    usable = {row.id: row for row in estimates if math.isfinite(row.value) and not (row.faults or row.unreached)}
+    """Fills in the findings. Omits any whose estimate is missing, infinite, unreached, too uncertain or faulty."""
+    finite = (row for row in estimates if math.isfinite(row.value))
+    usable = {row.id: row for row in finite if not (row.faults or row.unreached or says_nothing(row))}
 
     def figure(place: re.Match[str]) -> str:
         estimate = usable[f"{study}.{place['id']}"]

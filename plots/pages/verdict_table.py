@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from plots.estimates.measured import FAILED_CHECK
+from plots.pages.claim_sentences import measurement_sentence
 from plots.render.blocks import Block, Details, Row, Table
 from plots.render.formats import NOTHING
 from plots.render.text import Link
@@ -19,13 +20,16 @@ _OUTCOMES = {"criterion met": Kind.CONFIRMED, "criterion missed": Kind.REFUTED}
 # Short reasons stay beside the verdict, instead of moving to the column of reasons.
 _MARKS = ("", NOTHING, BESIDE.reason, "oversubscribed", "control", *_OUTCOMES)
 _REASONS = {
-    "n = ": "There are too few runs.",
+    "n = ": "There are too few runs for a verdict.",
     "no interval": "The runs give no interval.",
     EMULATED: "The steps are emulated.",
     FAILED_CHECK: "A measurement failed a check.",
     "measured;": "The document claims nothing.",
     "oversubscribed": "The runs had more busy workers than cores.",
     "our threshold missed": "Our threshold was missed, but the document names none.",
+    "the share mostly shows": "The shares are not comparable, since a whole round takes another time on this machine.",
+    "the document lists a GPU": "The document learned on a GPU, and this run loses more time by learning on a CPU.",
+    "four processes with": "That tests nothing, since an added delay always divides almost perfectly among workers.",
 }
 
 
@@ -51,7 +55,7 @@ def _usual_reason(claim: Judged) -> str:
         setting = refuting[0].where
         if others := sorted(undecided - {setting}):
             return f"The claim is refuted in one case ({setting}) and undecided in another ({others[0]})."
-    return "An interval includes its threshold." if claim.verdict.kind is Kind.INCONCLUSIVE else NOTHING
+    return "The interval is too wide to decide the claim." if claim.verdict.kind is Kind.INCONCLUSIVE else NOTHING
 
 
 def reason_cell(claim: Judged) -> str:
@@ -85,10 +89,8 @@ def deciding_evidence(claim: Judged) -> list[Evidence]:
 
 
 def figure_and_reason(claim: Judged) -> str:
-    """The figures that decide the verdict, and then any reason that they do not show."""
-    sentences = []
-    for row in deciding_evidence(claim):
-        sentences.append(f"**{row.figure}**: {row.what.split('; ')[0]} ({row.where}).")
+    """Sentences on the measurements that decide the verdict, and then any reason that they do not show."""
+    sentences = [measurement_sentence(claim.id, row) for row in deciding_evidence(claim)]
     if (reason := reason_cell(claim)) != NOTHING or not sentences:
         sentences.append(reason)
     return " ".join(sentences)

@@ -12,6 +12,7 @@ from prl.statistics import Estimate
 
 NOTHING = "\N{EN DASH}"
 NOT_REACHED = "not reached"
+TOO_UNCERTAIN = "too uncertain"
 
 
 @dataclass(frozen=True)
@@ -66,26 +67,44 @@ def unreached_cell(estimate: Estimate) -> str:
     return f"{NOT_REACHED} by the baseline" if unreached else ""
 
 
+def says_nothing(estimate: Estimate) -> bool:
+    """Whether the interval excludes no value at all, as [0, ∞] does for a ratio."""
+    return estimate.low in (0, -math.inf) and estimate.high == math.inf and not unreached_cell(estimate)
+
+
+def unless_uncertain(figure: str, estimate: Estimate) -> str:
+    """Puts words in place of a number whose interval says nothing. The cell keeps its value for the CSV file."""
+    if not (isinstance(figure, Number) and says_nothing(estimate)):
+        return figure
+    cell = Number(TOO_UNCERTAIN)
+    vars(cell).update(vars(figure))
+    return cell
+
+
 def bounds_cell(estimate: Estimate, low: Format, high: Format, is_known: bool = True) -> Bounds:
     """Returns the cell of an estimate's interval. It marks a failed check even if the interval is unknown."""
-    if is_known and not unreached_cell(estimate):
+    has_ends = is_known and not unreached_cell(estimate)
+    if has_ends and not says_nothing(estimate):
         cell = Bounds(f"[{low.digits(estimate.low)}, {high.digits(estimate.high)}]{high.unit}{estimate.caveat}")
-        cell.ends = (number_cell(estimate.low, low), number_cell(estimate.high, high))
     elif getattr(estimate, "faults", ()):
         cell = Bounds(f"[{NOTHING}, {NOTHING}]{high.unit}{estimate.caveat}")
     else:
         cell = Bounds(NOTHING)
+    if has_ends:
+        cell.ends = (number_cell(estimate.low, low), number_cell(estimate.high, high))
     cell.estimate = estimate
     return cell
 
 
 def inline(figure: str, bounds: str) -> str:
     """A number and its interval in one cell, for a table's `with_intervals`."""
-    if bounds == NOTHING:
+    if isinstance(bounds, Bounds) and bounds.ends:
+        figure = unless_uncertain(figure, bounds.estimate)
+    elif bounds == NOTHING:
         return figure
     # The unit is written once, after the interval.
     unit = figure.form.unit if isinstance(figure, Number) and f"]{figure.form.unit}" in bounds else ""
-    cell = WithBounds(f"{figure.removesuffix(unit)} {bounds}")
+    cell = WithBounds(figure if bounds == NOTHING else f"{figure.removesuffix(unit)} {bounds}")
     cell.figure = figure
     cell.bounds = bounds
     return cell

@@ -6,7 +6,7 @@ import math
 
 from plots.render.cells import NOTHING as NOTHING
 from plots.render.cells import Bounds as Bounds
-from plots.render.cells import Format, bounds_cell, number_cell, unreached_cell
+from plots.render.cells import Format, bounds_cell, number_cell, unless_uncertain, unreached_cell
 from plots.render.cells import inline as inline
 from prl.statistics import Estimate
 
@@ -48,8 +48,8 @@ def whole_interval(estimate: Estimate) -> str:
 
 
 def figure_of(estimate: Estimate, digits: int = 3) -> str:
-    """The estimate's value, or the words that say that its target was not reached."""
-    return unreached_cell(estimate) or number(estimate.value, digits)
+    """The estimate's value, or the words that say why it has none."""
+    return unreached_cell(estimate) or unless_uncertain(number(estimate.value, digits), estimate)
 
 
 def with_interval(estimate: Estimate | None, digits: int = 3) -> str:

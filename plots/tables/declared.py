@@ -12,7 +12,7 @@ from plots.estimates.measured import Measured
 from plots.records import RecordSet
 from plots.render import formats
 from plots.render.blocks import Row, Table
-from plots.render.cells import unreached_cell
+from plots.render.cells import unless_uncertain, unreached_cell
 from plots.render.data import INTERVAL
 from plots.render.formats import NOTHING
 from plots.render.text import literal
@@ -78,6 +78,7 @@ def _cells(table: DeclaredTable, column: Column, rules: Rules, row: Values) -> t
     if column.shows == "bound":
         return (formats.number(math.nan if estimate.bound is None else estimate.bound),)
     figure, bounds = _figure_and_bounds(column, estimate)
+    figure = unless_uncertain(figure, estimate)
     if column.interval == "column":
         return figure, bounds
     if column.interval:

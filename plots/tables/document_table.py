@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from plots.estimates.measured import faults_of
 from plots.pages.verdict_table import reason_cell
 from plots.render.blocks import Block, Row, Table
-from plots.render.cells import WithBounds, unreached_cell
+from plots.render.cells import WithBounds, says_nothing, unreached_cell
 from plots.render.formats import NOTHING, with_interval
 from plots.verdicts import Kind, Verdict
 from plots.verdicts.evidence import Judged
@@ -70,8 +70,9 @@ def document_table(name: str, title: str, rows: Sequence[Cells], texts: int = 1)
 
 
 def sound(estimate: Estimate | None) -> Estimate | None:
-    """The estimate if a sentence may quote it, or None if it fails a check or its target was not reached."""
-    return None if estimate is None or faults_of(estimate) or unreached_cell(estimate) else estimate
+    """The estimate if a sentence may quote it, or None if it fails a check, missed its target or says nothing."""
+    is_unusable = estimate is None or faults_of(estimate) or unreached_cell(estimate) or says_nothing(estimate)
+    return None if is_unusable else estimate
 
 
 def answer_sentence(

@@ -1,6 +1,7 @@
 """No page shows a number with an interval for a target that at least half of the seeds missed."""
 
 import math
+import re
 
 import pytest
 
@@ -8,11 +9,13 @@ from experiments.planning.comparison import declarations_of
 from experiments.planning.page import Outline
 from experiments.planning.table import tables_of
 from plots.estimates.estimates import Estimates
+from plots.estimates.measured import Measured
 from plots.pages.outline import findings
 from plots.records import RecordSet
 from plots.render.cells import NOT_REACHED, NOTHING
 from plots.render.data import table_csv
 from plots.render.formats import estimate_cells, with_interval
+from plots.render.markdown import render_markdown
 from plots.tables.declared import filled_table
 from plots.verdicts import Kind, judge_above
 from plots.verdicts.evidence import evidence_of
@@ -66,7 +69,7 @@ def test_fewer_misses_leave_the_figure_and_its_interval(keys):
     estimate = compared(keys, 5, 5)
     assert math.isfinite(estimate.value)
     assert estimate.low <= estimate.value <= estimate.high
-    assert "[" in with_interval(estimate)
+    assert ("[" in with_interval(estimate)) == ((estimate.low, estimate.high) != (0, math.inf))
 
 
 def test_the_length_of_the_runs_refutes_no_large_cost():
@@ -84,6 +87,17 @@ def test_a_table_and_its_csv_file_have_words_or_a_bound():
     (table,) = tables_of("mine", entry, {}, ["mine.a"])
     text = table_csv(filled_table(table, records_with(a=8)))
     assert text.splitlines()[1] == f"{NOT_REACHED},,,> 3000,,"
+
+
+@pytest.mark.parametrize("interval", ["inline", "column"])
+def test_an_estimate_whose_interval_says_nothing_is_only_in_the_csv_file(interval, monkeypatch):
+    monkeypatch.setattr(Estimates, "measure", lambda *_: Measured(0.733, 0, math.inf, SEEDS))
+    columns = [{"heading": "speed", "quantity": "steps_per_second", "interval": interval}]
+    entry = {"id": "speed", "title": "Speed", "rows": [{"cell": "a"}], "columns": columns}
+    (declared,) = tables_of("mine", entry, {}, ["mine.a"])
+    table = filled_table(declared, records_with(a=0))
+    assert table_csv(table).splitlines()[1] == "0.733,0.000,∞"
+    assert not re.search("0.733|∞", render_markdown([table]))
 
 
 def test_one_entry_declares_a_comparison_at_several_targets():

@@ -44,4 +44,4 @@ def sentences(group: Group, brief: bool = False) -> Iterator[str]:
         yield f"{text}."
         return
     pace = hundredths_with_interval(slowest)
-    yield f"{text}, or {pace} at the pace of the slowest one, for which a synchronous mode has to wait."
+    yield f"{text}. Had all waited for the slowest one, as a synchronous mode must, it would have been {pace}."

@@ -54,7 +54,7 @@ def _speed_verdict(figure: Comparison | None, timing: Timing) -> Cells:
     if figure is None:
         return verdict_cells(not_judged("this is the baseline"))
     if figure.design and figure.verdict.kind is Kind.NOT_COMPARABLE and timing.regime == "wait":
-        return verdict_cells(figure.verdict, "the steps are emulated")
+        return verdict_cells(figure.verdict, "with emulated steps, a speedup cannot confirm or refute the reported one")
     if figure.design and figure.regime != timing.regime:
         return verdict_cells(figure.verdict, f"without emulation, PyTorch gains {number(figure.design.value)}")
     return verdict_cells(figure.verdict)

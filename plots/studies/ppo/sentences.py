@@ -29,7 +29,7 @@ def speedup_finding(audit: Experiment, documents: Documents, timing: Timing, wor
 def real_steps_sentence(timing: Timing) -> str:
     """What two workers gain without the added cost, or '' if the table has none or that was not measured."""
     native = Timing(timing.records, "as_is")
-    gains = {"Ray has": native.speedup("torch-ray-2"), "prl has": native.speedup("mpi-2")}
+    gains = {"Ray has a speedup of": native.speedup("torch-ray-2"), "prl has a speedup of": native.speedup("mpi-2")}
     if timing.regime == "as_is" or not any(map(sound, gains.values())):
         return ""
     return answer_sentence("With Pendulum's real steps and 2 workers,", gains)
@@ -40,14 +40,13 @@ def speedup_limit(timing: Timing, workers: int) -> str:
     if runs := timing.seeds(f"torch-ray-{workers}"):
         causes = []
         if workers > timing.records.usable_cores:
-            causes.append(f"the cores ({timing.records.usable_cores} for {workers} workers)")
+            causes.append(f"its {workers} workers outnumber the cores")
         if not any("gpu" in run for run in runs):
-            causes.append("learning on a CPU")
+            causes.append("it learns on a CPU")
         if causes:
-            sentences.append(f"The program in PyTorch and Ray is held down by {' and by '.join(causes)}.")
-            sentences.append("Its speedup therefore depends on the machine.")
+            sentences.append(f"The program in PyTorch and Ray loses speed here because {' and '.join(causes)}.")
     if timing.regime != "as_is":
-        sentences.append("Nearly all of prl's time is the added cost of its steps, which raises its speedups.")
+        sentences.append("Nearly all of prl's time is the delay added to its steps, which raises its speedups.")
     return " ".join(sentences)
 
 
@@ -100,17 +99,19 @@ def communication_finding(times: list[Comparison], as_lists: Estimate | None) ->
         text = f"The reported transfers take {whole(both.document)} ms a round; here, with {both.workers} workers,"
         return answer_sentence(text, {"prl's take": both.ours}, lambda time: f"{inline_cell(time, 2)} ms")
     text = (
-        f"Ray sends the weights in {inline_cell(weights.design, 2)} ms (reported: {tenths(weights.document)}), and "
-        f"the trajectories in {inline_cell(trajectories.design, 2)} ms"
+        f"The PPO document reports {tenths(weights.document)} ms to send the weights and "
+        f"{tenths(trajectories.document)} ms to send the trajectories. Here Ray sends the weights in "
+        f"{inline_cell(weights.design, 2)} ms and the trajectories in {inline_cell(trajectories.design, 2)} ms"
     )
     if sound(as_lists):
-        text += f", or {inline_cell(as_lists, 2)} ms as lists of small arrays"
-    return f"{text} (reported: {tenths(trajectories.document)})."
+        text += f", or in {inline_cell(as_lists, 2)} ms if they are lists of small arrays"
+    return f"{text}."
 
 
 def communication_limit(documents: Documents, workers: int) -> str:
     taken, ideal, stated = loss_against_ideal(documents, workers)
     return (
         "The document used other hardware, and does not say how it packs trajectories. By its own figures, "
-        f"communication explains {percent(stated / (taken - ideal))} of the time that {workers} workers lose."
+        f"communication explains {percent(stated / (taken - ideal))} of the time that {workers} workers lose against "
+        "ideal scaling."
     )

@@ -12,7 +12,7 @@ from plots.tables.document_table import Answered, Cells, answer_sentence, docume
 from plots.verdicts import Kind
 
 _TITLE = "REINFORCE on CartPole-v1; prl's times are projected with emulated steps, and only the return is judged"
-_CAPPED = "the return is higher than reported, but matches if episodes end after two hundred steps"
+_CAPPED = "the return of prl is higher than reported, but matches it if episodes end after 200 steps"
 
 
 def returns_sentence(experiment: Experiment, documents: Documents, records: RecordSet) -> str:

@@ -117,7 +117,10 @@ def what_pays_figure(found: list[Situation]) -> Figure:
                     Dot(f"its speedup to the target ({way.held} seeds)", way.sooner, LAVENDER, "time to a target")
                 )
     axis = "speedup over each situation's baseline,\nwith 95 % intervals"
-    caption = "A time to target includes the luck of the seeds, and its row counts those that got there. An arrow marks a speedup or an interval beyond the axis."
+    caption = (
+        "A time to target includes the luck of the seeds, and its row counts those that got there. 'Too uncertain' means "
+        "that the interval has no bounds. An arrow marks a speedup or an interval beyond the axis."
+    )
     return dots_figure(NAME, groups, axis, caption, "Speedups by situation and parallel mode", logarithmic=True)
 
 
