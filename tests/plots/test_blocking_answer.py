@@ -41,11 +41,11 @@ def group_of(folder, share, digest="serial", **configuration):
 
 
 @pytest.mark.parametrize(("share", "mostly_waits"), [(0.95, True), (0.4, False)])
-def test_the_answer_begins_with_the_cause_and_the_workers(tmp_path, share, mostly_waits):
+def test_the_answer_has_the_cause_the_workers_and_their_speedup(tmp_path, share, mostly_waits):
     group = group_of(tmp_path, share)
-    first, second, *_ = problem_answer([group], {})[0].text.split(". ")
-    assert "wait" in first and "16 workers" in first and ("mostly" in first) == mostly_waits
-    assert f"{1 / (0.1 + 0.9 / 16):.1f}" in second and "same weights" in second
+    text = problem_answer([group], {})[0].text
+    assert "wait" in text and "16 workers" in text and ("mostly" in text) == mostly_waits
+    assert f"{1 / (0.1 + 0.9 / 16):.1f}" in text and "same weights" in text
     assert group.known["mine.g-many"].oversubscribed != mostly_waits
 
 

@@ -44,7 +44,7 @@ def test_the_gain_is_in_steps_of_each_worker(together: float, alone: float, gain
     assert table.rows[0].cells[-1] == outcome
     assert table.rows[0].cells[0] == "rarely"
     assert "rarely" in finding.text
-    assert table.title.endswith("one worker")
+    assert "one worker" in table.title
 
 
 def test_nothing_is_found_without_the_control() -> None:

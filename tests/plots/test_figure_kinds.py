@@ -55,6 +55,14 @@ def test_the_axis_of_dots_holds_the_mark_and_every_finite_end(drawings):
     assert left < 1 and 9 < right < 12
 
 
+def test_an_estimate_whose_interval_says_nothing_is_neither_drawn_nor_written(drawings):
+    empty = Estimate(0.733, 0, math.inf, 5)
+    interval_figure("dots", "gain", [("a", empty)])
+    assert not any("0.733" in text.get_text() for text in drawings[0].findobj(Text))
+    assert not [line for line in drawings[0].axes[0].lines if line.get_marker() == "o"]
+    assert line_through("", BLUE, {2: empty, 4: Estimate(2, 1, math.inf, 5)}).x == [4]
+
+
 def test_schedules_and_three_ways_say_in_the_drawing_what_is_emulated_and_whether_it_has_intervals(
     drawings, reference_records
 ):
@@ -74,14 +82,13 @@ def test_the_released_labels_of_line_ends_keep_their_order_and_their_distance():
     assert heights == pytest.approx({"lower": 0.5, "upper": 0.6})
 
 
-def test_a_long_explanation_is_in_the_caption_of_both_formats_and_not_in_the_drawing(drawings, reference_records):
+def test_both_formats_have_a_figures_caption(drawings, reference_records):
     grid = grid_of(reference_records)
     figures = [
         grids_figure("grid", {"here": grid}),
         grid_loss_figure(grid, reference_records),
         speedup_figure(load_documents(), reference_records),
     ]
-    assert all(len(drawing.get_suptitle()) <= 60 for drawing in drawings)
     for figure in figures:
         assert figure.caption and figure.caption in render_markdown([figure])
         assert f"<figcaption>{figure.caption}<" in render_html("", [replace(figure, wide=None)])

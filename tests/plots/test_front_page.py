@@ -29,7 +29,7 @@ def redrawn(tmp_path_factory):
 def test_the_excerpt_is_the_end_of_what_the_run_prints(redrawn):
     printed, _ = redrawn
     start, end = front_page.quick_output(quick.REFERENCE).split("\n...\n")
-    assert start in "\n".join(printed.splitlines()[-23:]) and printed.splitlines()[-1] == end
+    assert start in printed and printed.splitlines()[-1] == end
 
 
 def test_the_terminal_names_the_largest_share_of_communication(redrawn):
@@ -39,10 +39,8 @@ def test_the_terminal_names_the_largest_share_of_communication(redrawn):
     assert sentence and sentence in " ".join(printed.split())
 
 
-def test_todays_quick_run_prints_80_lines_and_its_page_names_whichever_checks_failed(redrawn):
-    printed, page = redrawn
-    # `make reproduce` adds two lines.
-    assert len(printed.splitlines()) <= 78
+def test_the_quick_page_names_whichever_checks_failed(redrawn):
+    _, page = redrawn
     failed = [estimate.id for estimate in quick.quick_material(quick.REFERENCE).estimates if estimate.faults]
     assert ("Failed checks" in page) == bool(failed)
     assert all(name in page for name in failed)

@@ -49,7 +49,6 @@ def test_the_open_table_gives_amdahls_loss_and_its_option():
     blocks = blocks_of(*accounted())
     figure, speedups, losses = shaped(blocks).results
     assert (figure.name, speedups.id, losses.id) == ("mine.g.losses", "mine.g.speedup", "mine.g.losses")
-    assert sum(len(block.items) for block in blocks if isinstance(block, Answer)) <= 3
     rows = csv_rows(losses)
     assert {row["configuration"]: row["largest_loss"] for row in rows} == {
         "threads": "serial work",

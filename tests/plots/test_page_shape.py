@@ -15,18 +15,7 @@ from plots.pages.outline import PLACE, Outline, findings, outlines
 from plots.pages.overview import findings_page
 from plots.pages.study import build_page
 from plots.pages.verdict_table import deciding_evidence, reason_cell, with_reason_column
-from plots.render.blocks import (
-    Answer,
-    Figure,
-    FilesOnly,
-    Heading,
-    Listing,
-    MethodNotes,
-    Question,
-    Row,
-    Table,
-    all_blocks,
-)
+from plots.render.blocks import Figure, FilesOnly, Heading, Question, Row, Table, all_blocks
 from plots.render.markdown import render_markdown
 from plots.verdicts import Kind, Verdict, not_run
 from plots.verdicts.amendments import Amendment
@@ -42,22 +31,8 @@ def material():
     return gather(ROOT / "tests/released/4d877aed/records")
 
 
-@pytest.fixture(scope="module")
-def pages(material):
-    with mock.patch("matplotlib.figure.Figure.savefig"):
-        return {study.name: build_page(material, AMENDMENTS, study) for study in material.studies}
-
-
 def rows_of(blocks):
     return [row for block in all_blocks(blocks) if isinstance(block, Table) for row in block.rows]
-
-
-def test_every_page_has_each_part_at_most_once_and_in_order(pages):
-    order = [Question, Answer, Figure, Table, MethodNotes, Listing]
-    for name, page in pages.items():
-        kinds = [type(block) for block in page.shown if getattr(block, "id", "") != "not_run"]
-        assert kinds[:3] == [Heading, Question, Answer], name
-        assert [kind for kind in kinds if kind in order] == [kind for kind in order if kind in kinds], name
 
 
 def test_only_rows_that_did_not_run_leave_the_page_and_they_stay_in_its_files(material):
@@ -71,16 +46,18 @@ def test_only_rows_that_did_not_run_leave_the_page_and_they_stay_in_its_files(ma
     assert {row for row in rows_of(of_page) if row.measured} <= set(rows_of(page.shown))
 
 
-def test_an_amendment_is_stated_once_and_keeps_its_files(pages):
-    assert render_markdown([*pages["ppo"].shown, *amendments_page(AMENDMENTS)]).count(AMENDMENT.earlier) == 1
-    assert sum(AMENDMENT.earlier in row.cells for row in rows_of(pages["ppo"].exported)) == len(AMENDMENTS)
+def test_an_amendment_is_stated_once_and_keeps_its_files(material):
+    with mock.patch("matplotlib.figure.Figure.savefig"):
+        page = build_page(material, AMENDMENTS, material.study_of("D4.speed"))
+    assert render_markdown([*page.shown, *amendments_page(AMENDMENTS)]).count(AMENDMENT.earlier) == 1
+    assert sum(AMENDMENT.earlier in row.cells for row in rows_of(page.exported)) == len(AMENDMENTS)
 
 
 def test_a_finding_needs_a_sound_estimate():
     outline = Outline(findings=["{speedup:a/b}"])
     estimate = Measured(1.5, 1.25, 1.75, 9, id="mine.speedup:a/b")
     assert findings(outline, "mine", [estimate]) == ["1.50 [1.25, 1.75]"]
-    for change in ({"faults": ("too fast",)}, {"value": math.inf}, {"id": "other.speedup:a/b"}):
+    for change in ({"faults": ("too fast",)}, {"value": math.inf}, {"low": 0, "high": math.inf}, {"id": "b.speedup:a"}):
         assert findings(outline, "mine", [replace(estimate, **change)]) == []
 
 

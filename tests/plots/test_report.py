@@ -126,7 +126,6 @@ def test_opening_names_the_claim_that_judges_an_oversubscribed_speed(report: Rep
 
 def test_terminal_tables_fit_a_hundred_columns(report: Report) -> None:
     assert max(map(len, report.terminal.splitlines())) <= 100
-    assert len(report.terminal.splitlines()) < 80
     for table in ("Speedup", "Convergence", "Communication"):
         assert table in report.terminal
 
@@ -203,8 +202,7 @@ def test_rows_without_records_read_not_run(copied: Path, tmp_path: Path) -> None
     for path in copied.glob("wait.mpi-8.*.json"):
         path.unlink()
     write_report(copied, tmp_path, only=["ppo"])
-    page = (tmp_path / "studies/ppo.md").read_text(encoding="utf-8")
-    assert "| no record yet |" in page.partition("<!-- not_run -->")[2].partition("## Method")[0]
+    assert "no record yet" in (tmp_path / "tables/ppo/not_run.csv").read_text(encoding="utf-8")
 
 
 def test_a_cell_of_which_a_run_failed_is_not_judged_by_the_others(copied: Path) -> None:

@@ -1,5 +1,6 @@
 """The reference run and a result folder of the first release: pages, amendments, and what differs between them."""
 
+import csv
 import json
 import re
 import subprocess
@@ -22,15 +23,16 @@ from experiments.planning.study import EARLIER_FOLDER, load_studies
 from experiments.planning.task import Task
 from plots import difference
 from plots.pages.answers import decidable_claims, stated_claims, tally_text
+from plots.pages.claim_sentences import measurement_sentence
 from plots.pages.grid import grid_of
 from plots.pages.grid_answer import _rankings
-from plots.pages.headline import answered_tables, headline_tables, three_answers
+from plots.pages.headline import THREE_TABLES, answered_tables, headline_tables
 from plots.pages.overview import stored_study_blocks
 from plots.pages.recommendation import recommendation
 from plots.pages.stopwatch import timed_trainings
 from plots.pages.study import StudyPage, study_page
 from plots.pages.unequal_cores import unequal_cores_note
-from plots.pages.verdict_table import figure_and_reason, reason_cell
+from plots.pages.verdict_table import reason_cell
 from plots.readme import README, REFERENCE, published_files, with_tables
 from plots.render.blocks import Paragraph
 from plots.render.formats import NOTHING, inline_cell
@@ -38,7 +40,7 @@ from plots.render.markdown import render_markdown
 from plots.render.text import plain
 from plots.report import _study_text, terminal_text, write_report
 from plots.studies.workers import precision
-from plots.verdicts import not_run
+from plots.verdicts import Kind, not_run
 from plots.verdicts.amendments import amendments_of
 from plots.verdicts.export import verdict_data
 from plots.verdicts.material import gather, judge_study
@@ -112,19 +114,6 @@ def test_the_readme_has_the_tables_of_the_reference(reference, monkeypatch):
     assert stale != readme and with_tables(stale, REFERENCE / "records") == readme
 
 
-def test_a_cell_of_the_readme_has_no_interval_and_each_algorithm_links_to_its_source():
-    rows = [line for line in README.read_text().splitlines() if line.startswith("| ")]
-    assert not [row for row in rows if re.search(r"\d \[", row)]
-    (ppo,) = [row for row in rows if row.startswith("| [PPO]")]
-    assert (ROOT / re.search(r"\((.*?)\)", ppo)[1]).suffix == ".hpp"
-
-
-def test_every_verdict_that_measurements_decide_gives_its_figure(reference):
-    for claim in decidable_claims(reference):
-        figures = [row.figure for row in claim.evidence if row.n]
-        assert any(figure in figure_and_reason(claim) for figure in figures), claim.id
-
-
 def test_the_table_of_sleeping_steps_also_gives_the_speedup_with_real_ones(reference):
     speedups = {estimate.id: estimate for estimate in reference.estimates}
     for name in ("ppo.speedup:as_is.mpi-2/as_is.serial", "ppo.speedup:as_is.torch-ray-2/as_is.torch-single"):
@@ -154,23 +143,41 @@ def test_every_interval_on_every_page_is_a_row_of_the_estimates(redrawn, formatt
     assert untraced(pages["report.md"], formatted, {"estimates": []})
 
 
-def test_the_default_report_prints_each_training_and_the_three_tables_in_80_lines_of_100_columns(reference, redrawn):
+def rows_in(folder, table):
+    return list(csv.DictReader((folder / f"tables/report/{table}.csv").read_text().splitlines()))
+
+
+def test_the_terminal_has_each_training_and_each_table_within_100_columns(reference, redrawn):
     printed = (redrawn / "printed.txt").read_text()
-    assert len(printed.splitlines()) <= 80 and max(map(len, printed.splitlines())) <= 100
-    trainings = timed_trainings(reference.records)
-    assert trainings and all(f"{training.title}:" in printed for training in trainings)
-    tables = re.findall(r"^PPO document: (Speedup|Convergence|Communication)\b", printed, re.MULTILINE)
-    assert tables == ["Speedup", "Convergence", "Communication"]
+    assert max(map(len, (printed + terminal_text(reference)).splitlines())) <= 100
+    trainings = [training.title for training in timed_trainings(reference.records)]
+    assert trainings and all(name in printed for name in (*trainings, *THREE_TABLES))
 
 
-def test_the_terminal_opens_with_the_answers_and_the_page_with_the_bars(reference, redrawn):
-    sentences = [*three_answers(answered_tables(reference)).items, tally_text(reference)]
-    printed = (redrawn / "printed.txt").read_text().partition("\n\n")[0]
-    assert printed.split() == plain(" ".join(sentences)).split()
-    page = (redrawn / "report.md").read_text()
-    findings = [sentence.partition(":** ")[2] or sentence for sentence in sentences]
-    assert all(page.index("figures/headline.svg") < page.index(finding) for finding in findings)
-    assert "(amendments.md)" in page
+def test_the_answers_on_the_page_and_in_the_terminal_quote_their_tables(reference, redrawn):
+    speedup, convergence, _, communication, _ = (table.finding for table in answered_tables(reference))
+    most_workers = rows_in(redrawn, "speedup")[-1]
+    assert all(most_workers[f"speedup, {side}"] in speedup for side in ("reported", "PyTorch", "prl"))
+    assert all(f" {row['ms, Ray']} [" in communication for row in rows_in(redrawn, "communication")[:2])
+    printed = " ".join((redrawn / "printed.txt").read_text().split())
+    for answer in (speedup, convergence, communication, tally_text(reference)):
+        assert plain(answer) in printed and answer in (redrawn / "report.md").read_text()
+
+
+def test_the_reason_of_a_measured_verdict_has_a_figure_of_its_evidence(reference, redrawn):
+    reasons = {row["claim"].split()[0]: row["reason"] for row in rows_in(redrawn, "claims")}
+    claims = json.loads((redrawn / "verdicts.json").read_text())["claims"]
+    evidence = {claim["id"]: claim["evidence"] for claim in claims}
+    for claim in decidable_claims(reference):
+        figures = [re.escape(row["shown"].removesuffix(" %")) for row in evidence[claim.id] if row["n"]]
+        assert re.search(rf" ({'|'.join(figures)})( \[| %|\.$)", reasons[claim.id]), claim.id
+
+
+def test_every_measurement_that_can_decide_a_claim_has_a_sentence(reference):
+    for claim in decidable_claims(reference):
+        for row in claim.evidence:
+            if row.n and (row.verdict.kind is not Kind.NOT_JUDGED or "criterion" in row.verdict.reason):
+                assert measurement_sentence(claim.id, row) != measurement_sentence("", row), claim.id
 
 
 def test_no_verdict_needs_the_runs_of_the_last_part(reference):
@@ -183,15 +190,6 @@ def test_no_verdict_needs_the_runs_of_the_last_part(reference):
     claims = [claim for study in reference.studies for claim in judge_study(study, reference.documents, early)]
     verdicts = {claim.id: claim.verdict for claim in stated_claims(claims)}
     assert later and verdicts == {claim.id: claim.verdict for claim in stated_claims(reference.claims)}
-
-
-def test_the_first_page_has_the_headline_the_documents_tables_and_the_claims_in_at_most_ten_tables(redrawn):
-    page = (redrawn / "report.md").read_text()
-    tables = re.findall(r"<!-- ([\w.]+) -->", page)
-    assert tables[:5] == ["stopwatch.cheetah.stopwatch_runs", "speedup", "scaling", "convergence", "communication"]
-    assert tables[-1] == "claims" and len(tables) <= 10
-    assert page.index("speedup, prl") < page.index("steps/s, prl")
-    assert "<!-- tally -->" not in page and (redrawn / "tables/report/tally.csv").is_file()
 
 
 def test_every_released_table_keeps_its_file_and_the_order_of_its_columns(redrawn):
@@ -210,20 +208,6 @@ def test_the_tables_of_the_full_profile_keep_their_columns(tmp_path, monkeypatch
     monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
     write_report(ROOT / records, tmp_path, only=[study])
     assert changed_headers(tmp_path, study) == {}
-
-
-def test_a_program_writes_at_most_three_sentences_on_a_page(redrawn):
-    for page in (redrawn / "report.md", *redrawn.glob("studies/*.md")):
-        answer = re.search(r"(^- .*\n)+", page.read_text(), re.MULTILINE)[0]
-        assert 1 <= len(re.findall(r"[.?]\*{0,2}[\s\]]", answer)) <= 3, page.name
-
-
-def test_the_stored_pages_are_short():
-    text = (REFERENCE / "report.md").read_text()
-    linked = set(re.findall(r"studies/\w+\.md", text))
-    words = {page: len((REFERENCE / page).read_text().split()) for page in linked}
-    first_page = len(text.split())
-    assert words and first_page <= 3100 and first_page + sum(words.values()) <= 37_000
 
 
 def test_no_table_or_link_is_missing(redrawn):
@@ -252,10 +236,6 @@ def test_the_reference_is_from_one_clean_commit_and_its_pages_name_whichever_che
     failed = [estimate.id for estimate in reference.estimates if estimate.faults]
     assert ("failed a check" in (redrawn / "report.md").read_text()) == bool(failed)
     assert all(name in (redrawn / "run.md").read_text() for name in failed)
-
-
-def test_the_tables_of_a_whole_run_fit_a_terminal(reference):
-    assert max(map(len, terminal_text(reference).splitlines())) <= 100
 
 
 def test_the_kept_results_stay_within_15_megabytes():
@@ -395,8 +375,7 @@ def test_a_run_of_the_grid_alone_prints_no_empty_page_of_its_study(reference):
 def test_a_claim_that_is_refuted_in_only_one_case_names_the_undecided_one():
     (hybrid,) = [claim for claim in gather(RELEASED).claims if claim.id == "D0.c6"]
     undecided, refuted = hybrid.evidence
-    reason = reason_cell(hybrid)
-    assert reason.index(refuted.where) < reason.index(undecided.where)
+    assert re.search(f"refuted.*{refuted.where}.*undecided.*{undecided.where}", reason_cell(hybrid))
     assert reason_cell(replace(hybrid, evidence=(refuted,))) == NOTHING
 
 

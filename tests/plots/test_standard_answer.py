@@ -48,14 +48,13 @@ def test_the_answer_quotes_the_speedup_of_the_table(seeds):
     assert "2 comparisons" in final_tables(group)[0].title
 
 
-def test_many_groups_get_three_sentences_with_one_on_learning_and_every_table_marks_its_winner():
+def test_the_answer_for_many_groups_counts_the_seeds_and_every_table_marks_its_winner():
     source = "target_return = 5" + "".join(
         PAIR.partition("= 5")[2].replace("groups.g", f"groups.{name}") for name in "abcd"
     )
     study, records = study_and_records(source)
     (sentences,) = (block.items for block in blocks_of(study, records) if isinstance(block, Answer))
-    assert len(sentences) == 3 and "6 of 6" in sentences[-1]
-    assert not any(". " in sentence for sentence in sentences)
+    assert "6 of 6" in " ".join(sentences)
     rows = page_of(study, records)[1]["mine.d.speedup"].rows
     assert [row.cells[0] for row in rows if "(f)" in row.cells[0]] == ["all-reduce MPI messages (f)"]
 

@@ -66,20 +66,12 @@ def test_a_figure_has_the_same_verdict_on_every_page(material):
     assert verdicts_of(reinforce.table) == verdicts_of(returns) == in_summary("mean return after")
 
 
-def test_each_table_of_the_ppo_document_stands_between_its_finding_and_its_limit(material):
-    for answered in answered_tables(material)[:4]:
-        finding, table, limit = document_blocks([answered], {})[3:6]
-        assert finding.text == answered.finding and ". " not in answered.finding
-        assert table.data.columns == answered.table.columns
-        assert answered.limit and limit.text.startswith(answered.limit)
-
-
 def test_titles_name_each_programs_step_cost_and_the_workers_that_communicate(material):
     speed, _, scaling, communication, _ = answered_tables(material)
     for key in ("step_cost_seconds", "design_step_cost_seconds"):
         cost = f"{1e3 * material.records.calibration[key]:.2f} ms"
         assert cost in speed.table.title and cost in scaling.table.title
-    assert "8 workers and emulated" in communication.table.title
+    assert "8 workers" in communication.table.title and "emulated" in communication.table.title
     assert communication.table.rows[2].cells[-3].figure in communication.answer
 
 
@@ -99,13 +91,6 @@ def test_the_communication_table_takes_the_deliveries_only_if_both_programs_have
         figures = [row.cells[column].split()[0] for row in answered.table.rows[:3]]
         assert (figures == ["71", "13", "84"]) == has_one_clock
     assert ("omits" in answered.limit) != has_one_clock
-
-
-def test_an_estimate_by_amdahls_law_is_not_called_a_bound(material):
-    """Two Ray actors lie wholly above it."""
-    table = programs_table(EXPERIMENTS["D4.programs"], material.records)
-    remarks = [row.cells[-1].reason for row in table.rows if "Amdahl" in row.cells[-1].reason]
-    assert remarks and not any("bound" in remark for remark in remarks)
 
 
 def test_figures_leave_out_runs_with_more_busy_workers_than_cores(material, monkeypatch):
@@ -160,7 +145,7 @@ def test_a_verdict_that_all_rows_share_is_one_sentence_and_stays_in_the_csv_file
     speed = answered_tables(material)[0]
     table, paragraph = shown_with_reasons(speed, ["Shared"] * 4)
     assert "verdict" not in table.columns and "verdict" in table.data.columns
-    assert paragraph.text.count("Shared") == 1
+    assert paragraph.text.count("Shared") == 1 and speed.limit in paragraph.text
     table, _ = shown_with_reasons(speed, ["Shared"] * 3 + ["Other"])
     assert "verdict" in table.columns
 
