@@ -6,12 +6,13 @@ import contextlib
 import hashlib
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from prl.errors import Error
 
 LONGEST_ARGUMENT = 100_000  # Linux takes 128 KiB
+_GAP = "\0a large array\0"  # stands for one in a JSON text
 
 
 def _literal(value: Any) -> str | None:
@@ -25,14 +26,55 @@ def _literal(value: Any) -> str | None:
     return None
 
 
+def _plain(value: Any) -> Any:
+    return value.tolist() if hasattr(value, "tolist") else str(value)
+
+
+def _is_large_array(value: Any) -> bool:
+    is_array = type(value).__module__ == "numpy" and type(value).__name__ in ("ndarray", "memmap")
+    return is_array and value.dtype.kind in "biuf" and value.size > LONGEST_ARGUMENT
+
+
+def _json_pieces(array: Any) -> Iterator[str]:
+    """The JSON text of an array in pieces, since the whole text and its lists take ten times the array's memory."""
+    if array.size <= LONGEST_ARGUMENT:
+        yield json.dumps(array.tolist(), default=_plain)
+        return
+    rows = LONGEST_ARGUMENT // array[0].size
+    for first in range(0, len(array), max(rows, 1)):
+        yield ", " if first else "["
+        if rows:
+            yield json.dumps(array[first : first + rows].tolist(), default=_plain)[1:-1]
+        else:
+            yield from _json_pieces(array[first])
+    yield "]"
+
+
 def _label(value: Any) -> str:
     """A label for a pickled value. It is the same in every process, so runs can resume, and fits a command line."""
+    arrays = []
+
+    def plain_or_gap(odd: Any) -> Any:
+        if not _is_large_array(odd):
+            return _plain(odd)
+        arrays.append(odd)
+        return _GAP
+
     try:
-        text = json.dumps(value, default=lambda odd: odd.tolist() if hasattr(odd, "tolist") else str(odd))
+        text = json.dumps(value, default=plain_or_gap)
     except (TypeError, ValueError):
-        text = json.dumps(str(value))
+        text, arrays = json.dumps(str(value)), []
     text = re.sub(r" at 0x[0-9a-f]+", "", text)
-    return text if len(text) <= LONGEST_ARGUMENT else f"sha256:{hashlib.sha256(text.encode()).hexdigest()}"
+    if len(text) <= LONGEST_ARGUMENT and not arrays:
+        return text
+    digest = hashlib.sha256()
+    for array in arrays:
+        before, _, text = text.partition(json.dumps(_GAP))
+        digest.update(before.encode())
+        for piece in _json_pieces(array):
+            digest.update(piece.encode())
+    digest.update(text.encode())
+    return f"sha256:{digest.hexdigest()}"
 
 
 def spelled(option: str, given: Any) -> tuple[list[str], dict[str, Any]]:

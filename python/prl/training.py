@@ -19,6 +19,7 @@ from prl.records import Record, load_record, read_json
 from prl.sb3_keywords import ALGORITHMS, KEYWORDS, announced, translated
 
 LONGEST_ARGUMENT = keyword_arguments.LONGEST_ARGUMENT
+_MOST_COPIED_MEGABYTES = 8
 
 
 def _plain(value: Any) -> Any:
@@ -60,11 +61,17 @@ def _from_sb3(options: dict[str, Any]) -> tuple[dict[str, Any], list[str]]:
     return made | others, warnings
 
 
-def _environment_arguments(given: Any, folder: str, environment: dict[str, str]) -> list[str]:
+def _environment_arguments(given: Any, folder: str, environment: dict[str, str], warnings: list[str]) -> list[str]:
     texts, objects = keyword_arguments.spelled("env_arg", given)
     if objects:
         environment[pickled.ARGUMENTS_VARIABLE] = f"{folder}/arguments.pickle"
         _pickle("env_arg", objects, environment[pickled.ARGUMENTS_VARIABLE])
+        megabytes = os.path.getsize(environment[pickled.ARGUMENTS_VARIABLE]) // 10**6
+        if megabytes >= _MOST_COPIED_MEGABYTES:
+            warnings.append(
+                f"every instance gets its own copy of at least {megabytes} MB of env_arg: give large data as "
+                "contiguous NumPy arrays, which instances share, or let a factory such as lambda: MyEnv(data) hold it"
+            )
     return [f"--env-arg={text}" for text in texts]
 
 
@@ -118,14 +125,15 @@ def _without_repeats(messages: list[str]) -> list[str]:
 
 def _run(command: list[str], options: dict[str, Any], folder: str, output: Any = None) -> None:
     options, warnings = _from_sb3(options)
-    environment = variables() | announced(warnings)
+    environment = variables()
     if not isinstance(options.get("env"), str | os.PathLike | None):
         environment[pickled.VARIABLE] = f"{folder}/environment.pickle"
         options["env"] = _hand_over(options["env"], environment[pickled.VARIABLE])
     if ":" in str(options.get("env")):
         environment[caller.VARIABLE] = f"{folder}/caller.pickle"
         caller.write(str(options["env"]), environment[caller.VARIABLE])
-    words = _environment_arguments(options.pop("env_arg", None), folder, environment)
+    words = _environment_arguments(options.pop("env_arg", None), folder, environment, warnings)
+    environment |= announced(warnings)
     words += _network_options(options, folder, environment)
     words += [f"--{name.replace('_', '-')}={text}" for name, value in options.items() for text in _texts(value)]
     said = []

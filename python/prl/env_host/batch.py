@@ -19,7 +19,7 @@ from prl.env_host.description import Description
 from prl.env_host.errors import WRAP, ContractError, OutsideSpaceError
 from prl.env_host.generator_watch import GeneratorWatch
 from prl.env_host.global_random import LateUseWatch, OnTrial, seeded_reset, warn_of_global_draws
-from prl.env_host.infos import number_of
+from prl.env_host.infos import EarlierInfoWatch, number_of
 from prl.env_host.inner_limit import InnerLimitWatch
 from prl.env_host.masks import LateMaskWatch, mask_in, mask_method
 from prl.env_host.observations import Writer
@@ -85,6 +85,7 @@ class Batch:
         self._time_limit = setting.time_limit
         self._inner_limit = InnerLimitWatch(first, setting.time_limit)
         self._info_keys = setting.info_keys
+        self._earlier_infos = EarlierInfoWatch(setting.info_keys)
         self._late_mask = LateMaskWatch(setting.watch_for_masks)
         # A world rescales the actions of its agents itself.
         own = setting.rescale and not isinstance(first, World)
@@ -192,12 +193,13 @@ class Batch:
                 try:
                     row[:] = observation  # takes only float32 of the row's own shape
                 except (TypeError, ValueError, NotImplementedError):
-                    self._rows[i] = None
                     self._writers[i](observation)
-        except OutsideSpaceError as error:
-            if np.all(truncated) and not np.all(terminated):
-                raise OutsideSpaceError(f"{error}; {_TRUNCATED_OUTSIDE}") from None
+                    self._rows[i] = None
+        except Exception as error:
+            # Nothing is learned from a terminal observation, so it may be anything.
             if not np.all(terminated):
+                if np.all(truncated) and isinstance(error, OutsideSpaceError):
+                    raise OutsideSpaceError(f"{error}; {_TRUNCATED_OUTSIDE}") from None
                 raise
         try:
             shared.rewards[i] = reward
@@ -214,6 +216,8 @@ class Batch:
             self._write_mask(i, observation, info, end)
         elif self._late_mask.left:
             self._late_mask.after_step(info)
+        if self._earlier_infos.left:
+            self._earlier_infos.see(i, info, bool(end))
         if end:
             self._end_episode(shared, i, info, end)
 
@@ -254,6 +258,7 @@ class Batch:
             raise
         if self._seeded[i] is environment and not self._passed_trial[i]:
             self._seeded[i] = OnTrial(environment, functools.partial(self._end_trial, i))
+        self._earlier_infos.restart(i)
         self._late_use = LateUseWatch()
         self._seeded_at = self._steps - 1
         self._begin(i, result)
@@ -282,9 +287,10 @@ class Batch:
     def _write_mask(self, i: int, observation: Any, info: Any, end: int) -> None:
         if masks := self._found.masks:
             method, source = self._mask_methods[i], self._found.mask_source
-            if source == "method":
-                # Nothing is bootstrapped after a termination, where a game may have no answer.
-                mask = method() if method and not end & TERMINATED else None
+            if end & TERMINATED:
+                mask = None  # nothing is bootstrapped after a termination, where a game may have no mask
+            elif source == "method":
+                mask = method() if method else None
             else:
                 mask = mask_in(info if source == "info" else observation)
             masks.write(mask, self._mask_rows[i], bool(end))

@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import hashlib
+import io
 import os
 import pickle
 import re
@@ -16,6 +17,8 @@ import sys
 import sysconfig
 from collections.abc import Iterator
 from typing import Any
+
+from prl.env_host import script_names
 
 VARIABLE = "PRL_CALLER"
 _INSTALLED = (sysconfig.get_path("stdlib"), os.path.dirname(os.path.dirname(__file__)))
@@ -106,7 +109,7 @@ def register_missing() -> bool:
     for name, spec in caller["specs"].items():
         with contextlib.suppress(Exception):  # its module may not be installed here
             if name not in gymnasium.registry:
-                gymnasium.registry[name] = pickle.loads(spec)
+                gymnasium.registry[name] = script_names.load(io.BytesIO(spec))
     return len(gymnasium.registry) > known
 
 

@@ -7,12 +7,14 @@ import signal
 import sys
 import threading
 import traceback
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from prl.env_host.warn import Kind, warn
 
 INTERRUPT = signal.SIGRTMAX - 1
+# Compiled code may not let a signal interrupt it, so prl kills the interpreter this much later.
+_SECONDS_TO_INTERRUPT = 1.0
 
 
 @contextlib.contextmanager
@@ -36,6 +38,30 @@ def close(environment: Any) -> None:
         warn(Kind.FAILED_CLOSE, f"the environment's close() raised {type(error).__name__} at {place}: {error}")
 
 
+class _Overdue(BaseException):
+    """Interrupts a close() that has used up its time. An `except Exception` in the user's code lets it pass."""
+
+
+def _raise_overdue(_number: int, _frame: object) -> None:
+    raise _Overdue
+
+
+def close_within(environment: Any, seconds: float, tell_limit: Callable[[float], None]) -> None:
+    """Closes an environment, and gives up after `seconds`, so that the next one is closed too."""
+    tell_limit(seconds + _SECONDS_TO_INTERRUPT)
+    signal.signal(signal.SIGALRM, _raise_overdue)
+    try:
+        signal.setitimer(signal.ITIMER_REAL, seconds)
+        close(environment)
+        signal.setitimer(signal.ITIMER_REAL, 0)
+    except _Overdue:
+        warn(
+            Kind.SLOW_EXIT,
+            f"the environment's close() was interrupted after {seconds:g} s: if it needs longer, raise "
+            "--env-close-timeout",
+        )
+
+
 def warn_of_leftovers() -> None:
     """Warns of threads and processes that delay Python's exit. They are not ended, as they may be writing a file."""
     threads = [thread for thread in threading.enumerate() if thread is not threading.main_thread()]
@@ -45,6 +71,6 @@ def warn_of_leftovers() -> None:
     if names:
         warn(
             Kind.SLOW_EXIT,
-            f"{names[0]} still runs after the environment's close(), and each interpreter waits up to 5 s for it: "
-            "end it in close(), or start it with daemon=True",
+            f"{names[0]} still runs after the environment's close(), and each interpreter waits for it until "
+            "--env-close-timeout: end it in close(), or start it with daemon=True",
         )

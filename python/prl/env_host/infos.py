@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from prl.env_host.warn import Kind, warn
@@ -44,3 +44,34 @@ def number_of(info: Any, key: str) -> float:
             Kind.MISSING_INFO, f"--log-info: an episode ended without a number {key!r} in its info; means leave it out"
         )
     return number
+
+
+class EarlierInfoWatch:
+    """Notices a key that is 0 in an episode's last step and was not before, among an interpreter's first infos."""
+
+    def __init__(self, keys: Sequence[str]) -> None:
+        self.left = 100_000 if keys else 0
+        self._keys = keys
+        self._non_zero: dict[int, set[str]] = {}  # the keys so far in each instance's episode
+
+    def restart(self, instance: int) -> None:
+        self._non_zero.pop(instance, None)
+
+    def see(self, instance: int, info: Any, ended: bool) -> None:
+        if not self.left:
+            return
+        self.left -= 1
+        earlier = self._non_zero.setdefault(instance, set())
+        for key in self._keys:
+            number = _number(info, key)
+            if abs(number) > 0:
+                earlier.add(key)
+            elif ended and number == 0 and key in earlier:
+                self.left = 0
+                warn(
+                    Kind.EARLIER_INFO,
+                    f"--log-info: {key!r} was 0 in an episode's last step and not in an earlier one, and only the last "
+                    "step counts: for a sum or for 'at any step', let a wrapper put the running sum or maximum in info",
+                )
+        if ended:
+            self.restart(instance)

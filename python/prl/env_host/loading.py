@@ -158,13 +158,16 @@ class Factory:
         named = [one for one in self._parameters.values() if one.kind in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY)]
         return [one.name for one in named if one.default is one.empty and one.name not in self._given]
 
+    def index_parameters(self) -> list[str]:
+        """The parameters that get the instance's number."""
+        others = [name for name in self._required() if name in _OTHER_INDICES]
+        return [INDEX, *others] if self.names(INDEX) else others
+
     def takes_index(self) -> bool:
-        return self.names(INDEX) or any(name in _OTHER_INDICES for name in self._required())
+        return bool(self.index_parameters())
 
     def call(self, index: int, **own: Any) -> Any:
-        if self.names(INDEX):
-            own[INDEX] = index
-        own.update({name: index for name in self._required() if name in _OTHER_INDICES})
+        own.update(dict.fromkeys(self.index_parameters(), index))
         if "num_envs" in own and self.names("seed") and self._parameters["seed"].default is inspect.Parameter.empty:
             own.setdefault("seed", 0)
         # Parsed for each environment, since one may change a list or a dictionary that it is given.

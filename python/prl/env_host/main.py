@@ -14,7 +14,7 @@ import time
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from prl.env_host import caller, ending, warn
+from prl.env_host import caller, ending, script_names, warn
 from prl.env_host.acting import load_policy, load_step_all
 from prl.env_host.errors import ContractError, explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
@@ -248,6 +248,7 @@ def main(words: Sequence[str]) -> None:
     name, count, *arguments = words
     prepare_process()
     prefer_users_modules()
+    script_names.take_over_main()
     with contextlib.ExitStack() as closing:
         try:
             with ending.interruptible():

@@ -41,6 +41,8 @@ def _array_writer(space: Any, row: NDArray[np.float32], name: str) -> Writer:
     watch = PrecisionWatch(name) if space.dtype.itemsize > row.itemsize else None
 
     def write(value: Any) -> None:
+        if value is None:  # NumPy would turn it into NaN
+            raise mismatch(name, value, space)
         try:
             array = value if type(value) is np.ndarray else np.asarray(host_array(value), dtype=space.dtype)
             if array.shape != shape and not (scalar_fits and array.ndim == 0):

@@ -2,25 +2,58 @@
 
 from __future__ import annotations
 
+import functools
+import itertools
+import mmap
 import os
 import pickle
 import sys
-from typing import Any
+from collections.abc import Iterator
+from typing import Any, BinaryIO
 
+from prl.env_host import script_names
 from prl.env_host.errors import ContractError
 
 SOURCE = "prl.env_host.pickled"
 VARIABLE = "PRL_PICKLED_ENV"
 ARGUMENTS_VARIABLE = "PRL_PICKLED_ARGUMENTS"
+# Arrays from this size on lie in a second file, each behind a header of _ALIGNMENT bytes with its size.
+_LARGE_BYTES = 1 << 20
+_ALIGNMENT = 64
+# A mapping keeps a file open, and a process may often have no more than 1,024.
+_MOST_MAPPINGS = 256
+_mappings = itertools.count()
+
+
+def _set_aside(arrays: BinaryIO, buffer: pickle.PickleBuffer) -> bool:
+    """Writes a large array to `arrays`. Returns whether the array stays in the pickle instead."""
+    data = buffer.raw()
+    if data.nbytes < _LARGE_BYTES:
+        return True
+    arrays.write(data.nbytes.to_bytes(_ALIGNMENT, "little"))
+    arrays.write(data)
+    arrays.write(bytes(-data.nbytes % _ALIGNMENT))
+    return False
+
+
+def _large_arrays(path: str) -> Iterator[memoryview]:
+    """Maps the arrays copy-on-write, so all instances share their memory and each may still change its own."""
+    with open(f"{path}.arrays", "rb") as file:
+        may_map = next(_mappings) < _MOST_MAPPINGS
+        rest = memoryview(mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_COPY) if may_map else bytearray(file.read()))
+    while rest:
+        end = _ALIGNMENT + int.from_bytes(rest[:_ALIGNMENT], "little")
+        yield rest[_ALIGNMENT:end]
+        rest = rest[end + -end % _ALIGNMENT :]
 
 
 def write(factory: Any, path: str) -> None:
     """Pickles the object with this interpreter's search path, on which the modules that it refers to lie."""
     import cloudpickle
 
-    with open(path, "wb") as file:
+    with open(path, "wb") as file, open(f"{path}.arrays", "wb") as arrays:
         pickle.dump(([os.path.abspath(folder) for folder in sys.path], sys.version_info[:2]), file)
-        cloudpickle.dump(factory, file)
+        cloudpickle.dump(factory, file, 5, functools.partial(_set_aside, arrays))
 
 
 def read(path: str, what: str, remedy: str) -> Any:
@@ -29,11 +62,11 @@ def read(path: str, what: str, remedy: str) -> Any:
         if version != sys.version_info[:2]:
             raise ContractError(f"{what} is an object of another version of Python: {remedy}")
         sys.path += [folder for folder in folders if folder not in sys.path]
-        return pickle.load(file)
+        return script_names.load(file, _large_arrays(path))
 
 
 def arguments() -> dict[str, Any]:
-    """Fresh copies of the keyword arguments that cannot be written as literals."""
+    """Private copies of the keyword arguments that cannot be written as literals."""
     path = os.environ.get(ARGUMENTS_VARIABLE)
     return read(path, "a value of env_arg", "give literals") if path else {}
 

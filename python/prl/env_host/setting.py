@@ -28,6 +28,9 @@ class Setting:
     seed: int = 0  # the run's seed
     time_limit: int = 0  # --max-episode-steps
     table: bool = False  # an observation is written as the index of its state
+    index_base: int | None = None  # --worker-index-base, if it was given
+    close_seconds: float = 5.0  # for each instance
+    described: bool = False  # an instance has been made before, to read the spaces
 
 
 def split_words(words: Sequence[str]) -> tuple[Setting, Sequence[str]]:
@@ -48,5 +51,8 @@ def split_words(words: Sequence[str]) -> tuple[Setting, Sequence[str]]:
         int(last.get("--seed", 0)),
         int(last.get("--time-limit", 0)),
         "--table" in last,
+        int(last["--index-base"]) if "--index-base" in last else None,
+        float(last.get("--close-seconds", Setting.close_seconds)),
+        "--described" in last,
     )
     return setting, words[len(own) :]

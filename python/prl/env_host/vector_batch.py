@@ -15,11 +15,11 @@ from gymnasium import spaces
 from numpy.typing import NDArray
 
 from prl.env_host.actions import action_size, batch_reader_of
-from prl.env_host.errors import ContractError, OutsideSpaceError
+from prl.env_host.errors import ContractError
 from prl.env_host.fields import Part, Path, name_of, required_entry
 from prl.env_host.generator_watch import GeneratorWatch
 from prl.env_host.global_random import LateUseWatch
-from prl.env_host.infos import number_of
+from prl.env_host.infos import EarlierInfoWatch, number_of
 from prl.env_host.inspection import LARGEST_INT, Inspection
 from prl.env_host.masks import LateMaskWatch, mask_in, mask_method
 from prl.env_host.members import Splitter, member
@@ -68,7 +68,7 @@ def _members_writer(space: Any, writers: Sequence[Writer], name: str, is_termina
         for i, value in enumerate(members):
             try:
                 writers[i](value)
-            except OutsideSpaceError:
+            except Exception:
                 if not is_terminal(i):
                     raise
 
@@ -122,6 +122,7 @@ class VectorBatch:
         )
         self._split = Splitter(vector.single_observation_space, vector.num_envs)
         self._late_mask = LateMaskWatch(setting.watch_for_masks)
+        self._earlier_infos = EarlierInfoWatch(setting.info_keys)
         members = getattr(layers_of(vector)[-1], "envs", None)
         watched = members if isinstance(members, list) else [vector]
         self._watches = (LateUseWatch(), GeneratorWatch(watched), VariableWatch(watched))
@@ -185,6 +186,7 @@ class VectorBatch:
                 (part.path, _rows_writer(part, shared.observations, self._is_terminal)) for part in fields.parts
             ]
         self._final_writers = [fields.writer(row) for row in shared.final_observations]
+        self._vectors = shared.observations[:, sum(image.floats for image in fields.images) :]
         self._commands, self._rewards, self._ends = map(np.asarray, (shared.commands, shared.rewards, shared.ends))
         self._resetting = 0
         return shared
@@ -220,6 +222,8 @@ class VectorBatch:
         observations, info = on_host(result)
         self._resetting, self._keys_of_reset = 0, set(member(info, 0) or ())
         self._terminated = 0
+        for i in range(len(seeds)):
+            self._earlier_infos.restart(i)
         self._late_mask.after_reset(member(info, 0))
         self._observe(shared, observations, info, ())
 
@@ -229,7 +233,11 @@ class VectorBatch:
         if masks := self._found.masks:
             each = self._masks(observations, info)
             for i, row in enumerate(shared.observations):
-                masks.write(each[i], row[-masks.size :], i in ended)
+                try:
+                    masks.write(each[i], row[-masks.size :], i in ended)
+                except ContractError:
+                    if not self._is_terminal(i):
+                        raise
 
     def _masks(self, observations: Any, info: Any) -> Sequence[Any]:
         members = range(self._vector.num_envs)
@@ -271,7 +279,12 @@ class VectorBatch:
         if ended and self._told == "SameStep":
             shared.final_observations[ended] = shared.observations[ended]  # in case the info has none
         self._observe(shared, observations, info, ended if self._next_step else ())
+        if self._earlier_infos.left:
+            self._watch_infos(info, ended)
         if self._next_step:
+            if stopped and not np.isfinite(self._vectors).all():
+                # The policy acts on a terminal observation, and its mask, although that step is left out of the rollout.
+                self._vectors[np.asarray(terminated, bool)[:, None] & ~np.isfinite(self._vectors)] = 1
             self._resetting = any_end
             if any_end:
                 rows = ended or slice(None)
@@ -283,6 +296,12 @@ class VectorBatch:
             cut = (self._commands == LAST_STEP) & (self._ends == 0)
             shared.final_observations[cut], self._ends[cut] = shared.observations[cut], TRUNCATED
 
+    def _watch_infos(self, info: Any, ended: Sequence[int]) -> None:
+        """Shows the watch the infos of steps that neither end an episode nor only reset."""
+        for i in range(len(self._ends)):
+            if i not in ended and self._commands[i] >= STEP and not self._ends[i] & RESET_STEP:
+                self._earlier_infos.see(i, member(info, i), False)
+
     def _finish(self, shared: SharedBatch, i: int, info: Any) -> None:
         own = member(info, i) or {}
         last_info = own
@@ -290,24 +309,22 @@ class VectorBatch:
             # Keys that a reset gives belong to the next episode. Any others come from a wrapper of the whole batch.
             last_info = {key: own[key] for key in own.keys() - self._keys_of_reset} | (own.get("final_info") or {})
         shared.infos[i] = [number_of(last_info, key) for key in self._info_keys]
+        self._earlier_infos.see(i, last_info, True)
         if self._next_step:
             return
+        if shared.ends[i] & TERMINATED and (self._told or any(key in own for key in _FINAL_KEYS)):
+            return  # nothing is learned from a terminal observation, so it may be anything
         if (key := _final_key(own)) is None:
             if not self._told:
                 raise ContractError("its autoreset_mode is SameStep, but an episode ended without info['final_obs']")
-            if not shared.ends[i] & TERMINATED:
-                warn(
-                    Kind.UNKNOWN_AUTORESET,
-                    "a truncation has no info['final_obs'], so prl bootstraps from the step before it",
-                )
+            warn(
+                Kind.UNKNOWN_AUTORESET,
+                "a truncation has no info['final_obs'], so prl bootstraps from the step before it",
+            )
             return
         by_parts = isinstance(info, Mapping) and isinstance(info[key], (Mapping, tuple))
         observation = self._split(info[key])[i] if by_parts else own[key]
-        try:
-            self._final_writers[i](observation)
-        except OutsideSpaceError:
-            if not shared.ends[i] & TERMINATED:
-                raise
+        self._final_writers[i](observation)
         if masks := self._found.masks:
             mask = mask_in(observation if self._found.mask_source == "observation" else own.get("final_info"))
             masks.write(mask, shared.final_observations[i, -masks.size :], True)

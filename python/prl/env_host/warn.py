@@ -29,6 +29,7 @@ class Kind(IntEnum):
     FAILED_CLOSE = 18
     SHARED_VARIABLE = 19
     IDENTICAL_AGENTS = 20
+    EARLIER_INFO = 21
 
 
 unsent: list[tuple[Kind, str]] = []

@@ -149,10 +149,23 @@ class World:
                 if active:
                     raise ContractError(f"there is no observation of {agent!r}, which is one of its agents")
                 continue
+            if not active and int(self._slots[i, END]) & TERMINATED:
+                self._write_terminal(i, observations[agent])
+                continue
             self._writers[i](observations[agent])
             source = observations[agent] if self._mask_in_observation else (infos or {}).get(agent) or {}
             if active and source.get(MASK) is not None:
                 self._write_mask(i, np.asarray(source[MASK]))
+
+    def _write_terminal(self, i: int, observation: Any) -> None:
+        """A terminal observation may be anything. MAPPO's critic sees it, so an unusable one becomes zeros."""
+        row = self._slots[i, : self.agent_observation_size]
+        try:
+            self._writers[i](observation)
+        except Exception:
+            row.fill(0)
+        if not np.isfinite(row).all():
+            row.fill(0)
 
     def _write_mask(self, i: int, mask: NDArray[Any]) -> None:
         name = f"the action mask of {self.agents[i]!r}"

@@ -1,0 +1,26 @@
+"""Stands in for the user's script in a process that an environment spawns (script_names.py).
+
+Running the script itself would start another training if it does not guard its call of prl.train.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+from typing import Any
+
+from prl import network_factory
+from prl.env_host import caller, pickled, script_names
+
+
+def __getattr__(name: str) -> Any:
+    names, original = vars(sys.modules["__main__"]), name.partition(script_names.COPY_MARK)[0]
+    if original not in names and not name.startswith("__"):
+        script_names.take_over_main()
+        for variable in (pickled.VARIABLE, pickled.ARGUMENTS_VARIABLE, network_factory.VARIABLE):
+            if path := os.environ.get(variable):
+                pickled.read(path, name, "give py:FILE:CALLABLE")
+        caller.register_missing()
+    if original not in names:
+        raise AttributeError(f"module '__main__' has no attribute {name!r}")
+    return names[original]
