@@ -99,10 +99,11 @@ class Batch:
     @property
     def description(self) -> Description:
         first = self._environments[0]
+        warnings = self._found.description().warnings + self.warnings
         if not isinstance(first, World):
-            found = self._found.description()
-            return replace(found, warnings=found.warnings + self.warnings)
+            return self._found.description(warnings=warnings)
         return self._found.description(
+            warnings=warnings,
             observation_size=first.agent_observation_size,
             action_space=first.agent_actions,
             agents=len(first.agents),

@@ -283,7 +283,7 @@ class VectorBatch:
             self._watch_infos(info, ended)
         if self._next_step:
             if stopped and not np.isfinite(self._vectors).all():
-                # The policy acts on a terminal observation, and its mask, although that step is left out of the rollout.
+                # The policy acts on a terminal observation and mask, although that step is left out of the rollout.
                 self._vectors[np.asarray(terminated, bool)[:, None] & ~np.isfinite(self._vectors)] = 1
             self._resetting = any_end
             if any_end:
