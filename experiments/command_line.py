@@ -21,6 +21,7 @@ from experiments.planning.quick import QUICK, measuring_seconds, studies_of_prof
 from experiments.planning.runner_check import checked, with_default_options
 from experiments.planning.study import ROOT, Study, check_distinct, load_studies, load_study
 from experiments.planning.study_file import nearest_name
+from experiments.planning.study_name import released_names
 from experiments.planning.task import Task, chosen_names
 from experiments.planning.worker_counts import worker_counts as counts_for_cores
 from experiments.problem.design import REPORT_SECONDS
@@ -28,7 +29,7 @@ from experiments.problem.request import FILE_NAME, Request, earlier_groups
 from experiments.problem.study_text import options_of
 from experiments.running import optimum
 from experiments.running.freshness import write_whole
-from experiments.running.output_folder import check_output, has_results_of
+from experiments.running.output_folder import check_output, name_in
 from prl.advice.command import seconds_of
 from prl.advice.problem import Budget
 from prl.modes import worker_counts
@@ -203,9 +204,13 @@ def _study_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ...]
     if options.budget:
         task = replace(task, deadline=time.monotonic() + _running_seconds(seconds_of("--budget", options.budget)))
     path = options.study.expanduser().absolute()
-    study = replace(load_study(path, outside=True), hosts=hosts)
-    default = path.parent if has_results_of(path.parent, study) else options.results / "studies" / study.name
-    return _with_study(replace(task, output=(options.output or default).resolve()), study, options.only)
+    # The study keeps the name that an earlier release gave it, in its folder or in a script's --only.
+    selected = {name.partition(".")[0] for name in options.only.replace(",", " ").split()}
+    names = sorted(released_names(path), key=lambda name: name not in selected)
+    defaults = [options.results / "studies" / name for name in names]
+    output = options.output or next((folder for folder in (path.parent, *defaults) if name_in(folder, path)), defaults[0])
+    study = replace(load_study(path, outside=True, name=name_in(output, path) or names[0]), hosts=hosts)
+    return _with_study(replace(task, output=output.resolve()), study, options.only)
 
 
 def _problem_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ...]) -> Task:
@@ -247,7 +252,7 @@ def _with_study(task: Task, study: Study, only: str) -> Task:
     names = chosen_names(only, [study])
     check_output(task.output, study)
     if study.experiments:
-        check_distinct([*load_studies(), study])
+        check_distinct([*(other for other in load_studies() if other.name != study.name), study])
     # The runs start in the study's folder, and must find the same modules there.
     paths = [os.path.abspath(path) for path in os.environ.get("PYTHONPATH", "").split(os.pathsep) if path]
     if any(cell.program for cell in study.cells):

@@ -1,6 +1,7 @@
 """Checks that every file includes and imports only what its layer may: CMake holds the libraries, this the headers."""
 
 import ast
+import graphlib
 import pathlib
 import re
 import sys
@@ -71,15 +72,35 @@ def runner_faults(root: pathlib.Path) -> list[str]:
     return found
 
 
+def imports_of(path: pathlib.Path) -> list[tuple[int, str]]:
+    """The line and the dotted name of each import, also inside a function or through import_module()."""
+    found = []
+    for node in ast.walk(ast.parse(path.read_text())):
+        if isinstance(node, ast.Import):
+            found += [(node.lineno, alias.name) for alias in node.names]
+        elif isinstance(node, ast.ImportFrom):
+            found += [(node.lineno, f"{node.module}.{alias.name}") for alias in node.names]
+        elif isinstance(node, ast.Call) and ast.unparse(node.func).endswith("import_module"):
+            found += [(node.lineno, name.value) for name in node.args[:1] if isinstance(name, ast.Constant)]
+    return found
+
+
 def import_faults(root: pathlib.Path) -> list[str]:
     found = []
+    imports = {}
     for index, folder in enumerate(PACKAGES):
         for path in sorted((root / folder).rglob("*.py")):
-            for node in ast.walk(ast.parse(path.read_text())):
-                names = [alias.name for alias in node.names] if isinstance(node, ast.Import) else []
-                for name in [node.module or ""] if isinstance(node, ast.ImportFrom) else names:
-                    if name.split(".")[0] in PACKAGES[index + 1 :]:
-                        found.append(f"{path.relative_to(root)}:{node.lineno}: imports {name}, which builds on {folder}")
+            module = ".".join(path.relative_to((root / folder).parent).with_suffix("").parts).removesuffix(".__init__")
+            imports[module] = imports_of(path)
+            for line, name in imports[module]:
+                # That module loads what released programs import, from any layer.
+                if name.split(".")[0] in PACKAGES[index + 1 :] and module != "experiments.moved_modules":
+                    found.append(f"{path.relative_to(root)}:{line}: imports {name}, which builds on {folder}")
+    graph = {module: {name if name in imports else name.rpartition(".")[0] for _, name in names} for module, names in imports.items()}
+    try:
+        graphlib.TopologicalSorter(graph).prepare()
+    except graphlib.CycleError as error:
+        found.append(f"a circle of imports: {' imports '.join(reversed(error.args[1]))}")
     return found
 
 

@@ -20,7 +20,6 @@ from typing import Any
 
 from experiments.machine.build import Build
 from experiments.machine.hosts import Host
-from experiments.moved_modules import has_source
 from experiments.planning.cells import check_design, check_placeholders, configurations_of, prefix_of
 from experiments.costs.calibration import StepCosts
 from experiments.planning.comparison import Declaration, load_comparisons
@@ -35,6 +34,7 @@ from experiments.planning.profile import Profile, load_profile, profile_names
 from experiments.planning.size_limit import check_size
 from experiments.planning.standard_comparisons import standard_comparisons
 from experiments.planning.study_file import check_form, check_line_breaks, left_out_of, listed
+from experiments.planning.study_name import plain_name, released_names
 from experiments.planning.table import DeclaredTable
 from experiments.planning.table_check import load_tables
 from experiments.planning.worker_counts import sweep_sizes, worker_counts
@@ -241,15 +241,8 @@ def cells_of(study: str, groups: dict[str, Any]) -> tuple[StudyCell, ...]:
 
 
 def has_module(name: str) -> bool:
-    return has_source(f"plots.studies.{name}")
-
-
-def _name_of(path: Path, outside: bool) -> str:
-    """It begins the names of cells and files, in which a dot separates the parts."""
-    name = re.sub(r"[^\w-]+", "_", path.stem).lstrip("-")[:60] or "study"
-    if outside and (has_module(name) or (FOLDER / f"{name}.toml").is_file()):
-        return f"my_{name}"
-    return name
+    path = ROOT / "plots" / "studies" / name
+    return (path / "__init__.py").is_file() or path.with_name(f"{name}.py").is_file()
 
 
 def _corrects_lag(options: dict[str, Any]) -> bool:
@@ -346,10 +339,10 @@ def stored_tables(name: str, source: str) -> tuple[DeclaredTable, ...]:
         raise ValueError(f"plan.json: the stored file of the study {name} is not a study in TOML: {error}") from error
 
 
-def _parse(path: Path, source: str, outside: bool) -> Study:
+def _parse(path: Path, source: str, outside: bool, name: str) -> Study:
     data = tomllib.loads(source)
     check_form(data)
-    name, groups = _name_of(path, outside), _groups(data, outside)
+    groups = _groups(data, outside)
     directory = (path.resolve().parent / Path(data.get("directory", "")).expanduser()).resolve() if outside else None
     if directory and not directory.is_dir():
         raise ValueError(f"directory: there is no folder {directory}")
@@ -369,7 +362,7 @@ def _parse(path: Path, source: str, outside: bool) -> Study:
     for cell in cells:
         check_placeholders(cell, amount_names)
     digest_of_sources(directory or ROOT, {pattern for cell in cells for pattern in cell.sources})
-    standard = data.get("standard", False) or not (has_module(name) or "page" in data)
+    standard = outside or data.get("standard", False) or not (has_module(name) or "page" in data)
     comparisons, views = _declared(name, data, cells, standard, outside)
     study = Study(
         name=name,
@@ -401,10 +394,11 @@ def _parse(path: Path, source: str, outside: bool) -> Study:
     return study
 
 
-def load_study(path: Path, outside: bool = False, source: str | None = None) -> Study:
+def load_study(path: Path, outside: bool = False, source: str | None = None, name: str = "") -> Study:
     """`source` stands for the file's text. Raises ValueError, with the file's name, for one that is no study."""
+    name = name or (released_names(path)[0] if outside else plain_name(path))
     try:
-        return _parse(path, path.read_text(encoding="utf-8-sig") if source is None else source, outside)
+        return _parse(path, path.read_text(encoding="utf-8-sig") if source is None else source, outside, name)
     except KeyError as error:
         raise ValueError(f"{path}: the key {error} is missing") from error
     except UnicodeError as error:

@@ -17,6 +17,7 @@ from experiments.planning.profile import Profile
 from experiments.planning.quick import QUICK
 from experiments.planning.runs import Run, Stage
 from experiments.planning.study import Study, study_named
+from experiments.planning.study_name import respelt
 from experiments.running import optimum
 from experiments.running.freshness import read_run_record
 
@@ -160,6 +161,8 @@ def chosen_names(text: str, studies: Sequence[Study]) -> tuple[str, ...]:
     """The studies and groups that --only names. Raises ValueError with the known ones."""
     known = {study.name: [f"{study.name}.{cell.group}" for cell in study.cells] for study in studies}
     names = tuple(text.replace(",", " ").split())
+    if len(studies) == 1:
+        names = tuple(respelt(name, studies[0].name) for name in names)
     for name in names:
         groups = known.get(name.partition(".")[0], [])
         if name not in known and name not in groups:

@@ -7,7 +7,9 @@ from typing import Any
 
 from experiments.planning.quick import is_quick
 from experiments.planning.study import Study
+from experiments.planning.study_name import released_names
 from experiments.running.freshness import RecordError, read_json
+from prl.own_files import check_own
 
 _WRITTEN = ("report.*", "estimates.json", "records/*.tar.xz")
 
@@ -23,12 +25,25 @@ def has_results_of(output: Path, study: Study) -> bool:
     return _plan_in(output).get("only_studies") == [study.name]
 
 
+def name_in(output: Path, path: Path) -> str:
+    """The name under which the folder has results of the study in this file, or '' if it has none."""
+    stored = _plan_in(output).get("only_studies")
+    return next((name for name in released_names(path) if stored == [name]), "")
+
+
 def check_output(output: Path, study: Study | None, quick: bool = False) -> None:
     """Raises ValueError if `study`, or without one the suite, would replace other results there."""
     if output.exists() and not output.is_dir():
         raise ValueError(f"--output {output} is a file: give a folder")
     if other := _other_results(output, study, quick):
         raise ValueError(f"{output} holds {other}, which this run would replace: give another --output")
+    records = output / "records"
+    if not _plan_in(output):  # A damaged plan lies beside its records.
+        check_own(records / "plan.json", *records.glob("*.json"))
+        check_own(records / "calibration.json", *records.glob("*.json"))
+        check_own(output / "report.md", output / "report.html", records / "plan.tar.xz")
+    if quick:
+        check_own(output / "packed.tar.xz", records / "plan.json")
 
 
 def _other_results(output: Path, study: Study | None, quick: bool) -> str:

@@ -10,6 +10,7 @@ from itertools import takewhile
 from typing import Any
 
 from experiments.planning.study import FOLDER
+from experiments.planning.study_name import respelt
 from plots.pages import settings
 from plots.pages.run import failure_blocks
 from plots.pages.standard.summary import AmongTables
@@ -31,6 +32,8 @@ def study_names(plan: dict[str, Any]) -> list[str]:
 
 def chosen_studies(names: Iterable[str], known: Collection[str]) -> list[str]:
     """The studies that `names` select, where STUDY.GROUP selects its study. Raises ValueError for an unknown name."""
+    if len(known) == 1:
+        names = [respelt(name, *known) for name in names]
     studies = [name if name in known else name.partition(".")[0] for name in names]
     for study in studies:
         if study not in known:

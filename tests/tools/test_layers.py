@@ -1,6 +1,5 @@
 """The layer check finds what points the wrong way, and the released names still lead somewhere."""
 
-import importlib
 import re
 import subprocess
 import sys
@@ -9,7 +8,6 @@ import pytest
 from check_include_layers import faults
 from history import skip_without_commit
 
-from experiments.moved_modules import MOVED
 from experiments.planning.study import ROOT
 
 
@@ -22,6 +20,7 @@ from experiments.planning.study import ROOT
         ("python/prl/a.py", "import experiments.planning.study", False),
         ("experiments/a.py", "def f():\n    from plots import report", False),
         ("plots/a.py", "from experiments import study", True),
+        ("plots/a.py", "def f():\n    import_module('plots.a')", False),
     ],
 )
 def test_a_layer_uses_only_those_below(tmp_path, file, text, allowed):
@@ -50,19 +49,6 @@ def test_a_folder_of_the_runner_includes_only_those_below(tmp_path, file, header
     assert (faults(tmp_path) == []) == allowed
 
 
-def released(pattern, release="f21396c9"):
-    skip_without_commit(release)
-    files = subprocess.check_output(["git", "ls-tree", "-r", "--name-only", release], cwd=ROOT, text=True).split()
-    return [name for name in files if re.fullmatch(pattern, name) and not re.search("tests/|peers/|__main__", name)]
-
-
-def test_every_released_module_imports():
-    for name in released(r"(experiments|plots|benchmarks)/.*\.py"):
-        module = name.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
-        today = MOVED.get(module, module)
-        assert importlib.import_module(module).__name__ in (today, today.replace("plots.", "plots.released.", 1))
-
-
 def test_a_moved_entry_point_runs():
     ended = subprocess.run([sys.executable, "-m", "experiments.model_search", "--help"], cwd=ROOT, capture_output=True)
     assert ended.returncode == 0 and b"--prl" in ended.stdout
@@ -74,7 +60,9 @@ def test_every_released_header_is_there_or_forwarded(tmp_path, release):
     module = (ROOT / "cmake/ReleasedHeaders.cmake").read_text()
     script.write_text(re.sub(r"target_include_directories.*", "", module))
     subprocess.run(["cmake", "-P", script], cwd=tmp_path, check=True)
-    for name in released(r"(core|envs|device|algorithms|parallel|runner|benchmarks)/.*\.hpp", release):
+    skip_without_commit(release)
+    files = subprocess.check_output(["git", "ls-tree", "-r", "--name-only", release], cwd=ROOT, text=True)
+    for name in re.findall(r"^(?:core|envs|device|algorithms|parallel|runner|benchmarks)/.*\.hpp$", files, re.M):
         forwarded = tmp_path / "released" / name
         targets = re.findall('"(.*)"', forwarded.read_text()) if forwarded.exists() else [name]
         assert targets and all((ROOT / target).is_file() for target in targets), name
