@@ -33,9 +33,10 @@ CURVE_GROUP = "curve"
 # The grid has the first of these counts on every machine, and the curve has those that fit the cores.
 GRID_WORKERS = (2, 4, 8, 16, 32, 64)
 _GRID_GROUPS = "grid_"
-# Interpreters take longer to start than their turns last, so the task in Python has fewer modes and more launches.
+# Interpreters take longer to start than their turns last, so only these rows of the task in Python get all launches.
 _PYTHON_TASK = f"{GRID_STUDY}.grid_python-"
 _PYTHON_ROWS = ("serial", "control", "threads", "processes", "mpi", "learner-threads", "gpu-learner")
+_LAUNCHES_OF_OTHER_PYTHON_ROWS = 2
 # The PPO document's tables have steps that sleep on every machine, so that all results compare.
 _PPO_CELLS = (
     "wait.serial",
@@ -103,14 +104,15 @@ def _with_longer_turns(cell: StudyCell, cores: int) -> StudyCell:
     return replace(cell, options=tuple(options.items()), turn_rounds=factor * cell.turn_rounds)
 
 
-def _is_in_quick_grid(cell_name: str) -> bool:
-    if not cell_name.startswith(_PYTHON_TASK):
-        return is_in_grid(cell_name)
-    return cell_name.removeprefix(_PYTHON_TASK).removesuffix("-{workers}") in _PYTHON_ROWS
+def _with_quick_launches(cell: StudyCell) -> StudyCell:
+    row = cell.name.removeprefix(_PYTHON_TASK).removesuffix("-{workers}")
+    if cell.name.startswith(_PYTHON_TASK) and row not in _PYTHON_ROWS:
+        return replace(cell, replicates=_LAUNCHES_OF_OTHER_PYTHON_ROWS)
+    return cell
 
 
 def _grid_and_curve(study: Study, cores: int) -> Study:
-    cells = [cell for cell in study.cells if _is_in_quick_grid(cell.name) or has_large_network(cell.name)]
+    cells = [_with_quick_launches(cell) for cell in study.cells if is_in_grid(cell.name) or has_large_network(cell.name)]
     if cores >= _FEWEST_CURVE_CORES:
         curve = [_with_curve_counts(cell, cores) for cell in study.cells if is_in_curve(cell.name)]
         cells += [_with_longer_turns(cell, cores) for cell in curve]

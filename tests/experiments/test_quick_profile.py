@@ -58,9 +58,7 @@ def test_every_machine_has_the_same_grid_with_the_same_modes_and_rounds_on_every
     for run in runs:
         assert run.turn_rounds and not {"--minibatch", "--batch"} & set(run.arguments)
         modes.setdefault((run.cell.group, run.cell.length({})), set()).add(run.cell.name.partition("-")[2])
-    (in_python,) = [modes.pop(task) for task in list(modes) if task[0] == "grid_python"]
     first, *others = modes.values()
-    assert {"serial", "control", "threads-2", "processes-2", "mpi-2"} <= in_python < first
     assert others and all(other == first for other in others)
     assert {"control", "mpi-all-reduce-2"} <= first
     assert [run.arguments for run in runs] == [run.arguments for run in planned_runs(2) if is_in_grid(run.cell.name)]
@@ -109,9 +107,6 @@ def test_a_row_of_the_grid_has_stored_steps_until_its_settings_change(tmp_path, 
 
 def test_every_learner_of_the_grid_has_the_serial_batch_and_is_evaluated_after_the_same_steps():
     cells = studies_of_profile(STUDIES, QUICK, 2)[1].plan(model_build())["cells"]
-    # Only the other profiles time the asynchronous mode on the task in Python.
-    (whole_grid,) = (study for study in STUDIES if study.name == "workers")
-    cells = whole_grid.plan(model_build())["cells"] | cells
     for group in ("grid_pendulum", "grid_cheetah", "grid_python"):
         batches = set()
         evaluated_after = set()
