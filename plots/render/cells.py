@@ -98,7 +98,7 @@ def bounds_cell(estimate: Estimate, low: Format, high: Format, is_known: bool = 
 
 def inline(figure: str, bounds: str) -> str:
     """A number and its interval in one cell, for a table's `with_intervals`."""
-    if isinstance(bounds, Bounds) and bounds.ends:
+    if isinstance(bounds, Bounds) and bounds.ends and hasattr(bounds, "estimate"):
         figure = unless_uncertain(figure, bounds.estimate)
     elif bounds == NOTHING:
         return figure
