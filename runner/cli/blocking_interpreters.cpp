@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "envs/external/python_host.hpp"
-#include "envs/external/step_timer.hpp"
 #include "envs/runtime/simulator_entry.hpp"
 #include "runner/cli/auto_workers.hpp"
 #include "runner/cli/memory_demand.hpp"
@@ -83,8 +82,12 @@ int best_interpreters(const RunConfiguration& c, StepTiming timing) {
 }  // namespace
 
 RunConfiguration configure_with_timed_steps(const TrainOptions& options) {
-  if (!options.base.auto_workers) return going_on(configure(options));
   StepTimer timer;
+  return configure_with_timed_steps(options, timer);
+}
+
+RunConfiguration configure_with_timed_steps(const TrainOptions& options, StepTimer& timer) {
+  if (!options.base.auto_workers) return going_on(configure(options));
   RunConfiguration c = going_on(configure(options));
   // Each interpreter would also load a user's module, which takes seconds and hundreds of megabytes.
   const bool may_divide_further = c.workers < c.environments && c.network.module == nullptr;

@@ -3,11 +3,14 @@
 // An environment stays in the interpreter in which it started, so their number is chosen before the first round.
 #pragma once
 
+#include "envs/external/step_timer.hpp"
 #include "runner/cli/train_options.hpp"
 
 namespace prl {
 
 // As going_on(configure(options)), but a run with --workers auto first times some steps and may get more workers.
 RunConfiguration configure_with_timed_steps(const TrainOptions& options);
+// The same, and `timer` keeps the interpreter for further checks.
+RunConfiguration configure_with_timed_steps(const TrainOptions& options, StepTimer& timer);
 
 }  // namespace prl

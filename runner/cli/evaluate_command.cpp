@@ -7,10 +7,12 @@
 
 #include "core/process/error_text.hpp"
 #include "core/process/warning.hpp"
+#include "envs/external/step_timer.hpp"
 #include "envs/registry.hpp"
 #include "envs/runtime/simulator_entry.hpp"
 #include "parallel/transport/communication.hpp"
 #include "runner/cli/commands.hpp"
+#include "runner/cli/replay_check.hpp"
 #include "runner/cli/return_decimals.hpp"
 #include "runner/cli/run_summary.hpp"
 #include "runner/config/module_choice.hpp"
@@ -62,7 +64,12 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
             given.observation_order, given.evaluation_instances, given.table}];
   if (entry == nullptr) {
     given.first_worker_index += kIndicesOfRun * static_cast<int>(open.size() - 1);
+    StepTimer timer;
     entry = open_environment(name, given);
+    const bool shares = given.evaluation_instances != 1 && given.evaluation_envs != 1 && options.episodes > 1;
+    // An evaluation may well be rendered.
+    const ReplayFindings replayed = check_replay(timer.release(), *entry, given, shares);
+    if (!replayed.failure.empty()) print_warning(replayed.failure);
     if (given.evaluation_instances > 0) entry->set_evaluation_batch(given.evaluation_instances);
     // One interpreter of the training has held that many instances, so this machine is likely to allow them.
     set_evaluation_instances(*entry, {given.evaluation_envs, options.workers == 1 ? given.evaluation_instances : 0});

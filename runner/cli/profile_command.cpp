@@ -8,11 +8,14 @@
 #include <ctime>
 #include <fstream>
 #include <numeric>
+#include <sstream>
 
 #include "algorithms/networks/initialisation.hpp"
 #include "core/acting_policy.hpp"
 #include "core/simulator.hpp"
+#include "envs/external/step_timer.hpp"
 #include "runner/cli/commands.hpp"
+#include "runner/cli/replay_check.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/run_record.hpp"
@@ -30,24 +33,41 @@ struct CoreSeconds {
   double queued = 0.0;  // ready to run, while another program had the core
 };
 
-void add_core_seconds(pid_t process, CoreSeconds& sum) {
-  double running_nanoseconds = 0.0;
-  double queued_nanoseconds = 0.0;
-  std::ifstream(fmt::format("/proc/{}/schedstat", process)) >> running_nanoseconds >> queued_nanoseconds;
-  clockid_t clock = 0;
-  timespec time{};
-  if (clock_getcpuclockid(process, &clock) == 0) clock_gettime(clock, &time);
-  sum.running += static_cast<double>(time.tv_sec) + 1e-9 * static_cast<double>(time.tv_nsec);
-  sum.queued += 1e-9 * queued_nanoseconds;
+// The CPU time of the children that have ended, which are the 14th and 15th fields after the process's name.
+double seconds_of_ended_children(pid_t process) {
+  std::string line;
+  std::getline(std::ifstream(fmt::format("/proc/{}/stat", process)), line);
+  std::istringstream fields(line.substr(line.rfind(')') + 1));
+  std::string skipped;
+  for (int field = 0; field < 13; ++field) fields >> skipped;
+  double user_ticks = 0.0;
+  double system_ticks = 0.0;
+  fields >> user_ticks >> system_ticks;
+  return (user_ticks + system_ticks) / static_cast<double>(sysconf(_SC_CLK_TCK));
 }
 
-// The CPU times of this process and its children, which include a Python environment's interpreter.
+// The CPU times of this process and all its descendants, such as an interpreter and a simulator that it has started.
 CoreSeconds core_seconds() {
   CoreSeconds sum;
-  add_core_seconds(getpid(), sum);
-  for (const auto& thread : std::filesystem::directory_iterator("/proc/self/task")) {
-    std::ifstream children(thread.path() / "children");
-    for (pid_t child = 0; children >> child;) add_core_seconds(child, sum);
+  std::vector<pid_t> processes = {getpid()};
+  while (!processes.empty()) {
+    const pid_t process = processes.back();
+    processes.pop_back();
+    clockid_t clock = 0;
+    timespec time{};
+    if (clock_getcpuclockid(process, &clock) == 0) clock_gettime(clock, &time);
+    sum.running += static_cast<double>(time.tv_sec) + 1e-9 * static_cast<double>(time.tv_nsec);
+    sum.running += seconds_of_ended_children(process);
+    std::error_code error;  // a descendant may end at any time
+    std::filesystem::directory_iterator thread(fmt::format("/proc/{}/task", process), error);
+    for (; !error && thread != std::filesystem::directory_iterator(); thread.increment(error)) {
+      double running_nanoseconds = 0.0;
+      double queued_nanoseconds = 0.0;
+      std::ifstream(thread->path() / "schedstat") >> running_nanoseconds >> queued_nanoseconds;
+      sum.queued += 1e-9 * queued_nanoseconds;
+      std::ifstream children(thread->path() / "children");
+      for (pid_t child = 0; children >> child;) processes.push_back(child);
+    }
   }
   return sum;
 }
@@ -76,7 +96,12 @@ Json distribution(std::vector<double> seconds) {
 }  // namespace
 
 int run_profile(const TrainOptions& options) {
-  const RunConfiguration c = configure(options);
+  StepTimer timer;
+  RunConfiguration c = configure(options);
+  // The advice that follows a serial profile tries more environments in one process, even if this run has one.
+  const bool shares = c.workers == 1 || shares_interpreters(c);
+  const ReplayFindings replayed = check_replay(timer.release(), environment_of(c), c.environment_options, shares);
+  replayed.add_warnings_to(c.warnings);
   const NetworkLayout layout(c.network);
   const EnvironmentEntry& environment = environment_of(c);
   AlignedBuffer<float> parameters(layout.parameter_count);
@@ -127,6 +152,9 @@ int run_profile(const TrainOptions& options) {
                                     {"can_stagger_resets", why_not_staggered(c).empty()},
                                     {"configuration", configuration_json(c)},
                                     {"warnings", c.warnings},
+                                    {"replay_check", replayed.verdict},
+                                    {"replay_warning", replayed.failure},
+                                    {"rendering_warning", replayed.rendering},
                                     {"machine", machine_json(describe_machine())}});
   if (options.record.empty()) {
     fmt::print("{}", text);

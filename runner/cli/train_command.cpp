@@ -22,6 +22,7 @@
 #include "runner/cli/learner_report.hpp"
 #include "runner/cli/memory_demand.hpp"
 #include "runner/cli/progress.hpp"
+#include "runner/cli/replay_check.hpp"
 #include "runner/cli/rollout_hints.hpp"
 #include "runner/cli/run_outputs.hpp"
 #include "runner/cli/run_summary.hpp"
@@ -42,6 +43,19 @@
 
 namespace prl {
 namespace {
+
+// Configures the run and checks its environment. Of a run with MPI, only the first rank checks, since it keeps the record.
+RunConfiguration configure_and_check(const TrainOptions& options, double& checking_seconds) {
+  StepTimer timer;
+  RunConfiguration c = configure_with_timed_steps(options, timer);
+  const bool only_launches = mode_of(c).uses_mpi && launched_ranks() == 0 && !c.spawn.actors;
+  if (only_launches || launched_rank() > 0 || !c.spawn.place.empty()) return c;
+  const ReplayFindings found =
+      check_replay(timer.release(), environment_of(c), c.environment_options, shares_interpreters(c));
+  found.add_warnings_to(c.warnings);
+  checking_seconds = found.seconds;
+  return c;
+}
 
 // Checks that this process was started as the configuration wants it, and that the outputs can be written. Does not
 // return where MPI ranks are wanted and no launcher has started them: then mpirun takes this process's place.
@@ -134,7 +148,8 @@ void announce(const TrainOptions& options, const RunConfiguration& c, const Netw
 int run_train(const TrainOptions& options, const std::vector<std::string>& arguments) {
   const double begin = monotonic_seconds();
   end_with_giver_of_turns();
-  RunConfiguration configuration = configure_with_timed_steps(options);
+  double checking_seconds = 0.0;
+  RunConfiguration configuration = configure_and_check(options, checking_seconds);
   if (configuration.spawn.actors && configuration.spawn.place.empty()) {
     configuration.spawn.command = actor_command(options.parsed_words.empty() ? arguments : options.parsed_words);
   }
@@ -167,7 +182,7 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     for (const std::string& warning : configuration.warnings) print_warning(warning);
     Progress progress(options.progress, configuration.rounds_to_run(), configuration.warmup_rounds,
                       rounds_done_before(configuration));
-    const double start_up_seconds = monotonic_seconds() - begin;
+    const double start_up_seconds = monotonic_seconds() - begin - checking_seconds;
     if (other) other->hand_over_learner(rounds);
     std::optional<TensorBoardLog> board;
     if (!options.tensorboard.empty()) board.emplace(options.tensorboard, configuration);

@@ -1,0 +1,96 @@
+#include "runner/cli/replay_check.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <sstream>
+
+#include "core/process/interval_clock.hpp"
+#include "envs/external/python_host.hpp"
+#include "runner/loop/run_evaluation.hpp"
+#include "runner/process/interrupt.hpp"
+#include "runner/process/mpi_job.hpp"
+
+namespace prl {
+namespace {
+
+constexpr double kSecondsAlone = 10.0;
+// If loading and replaying one instance took longer, a second one is not worth the wait.
+constexpr double kLongestLoadingSeconds = 20.0;
+
+// The defaults stand for an interpreter that has not answered.
+struct Answer {
+  std::string verdict;
+  double seconds = 0.0;    // since the interpreter began to load
+  int kind_of_cause = -1;  // the WarningKind of `cause`, if there is one
+  std::string cause = {};
+  std::string rendering = {};
+};
+
+Answer ask(PythonHost& host, const std::string& request, double seconds, const std::string& verdict_of_silence) {
+  Answer answer{.verdict = verdict_of_silence};
+  if (const std::optional<std::string> text = host.ask_within(request, seconds, stop_requested())) {
+    std::istringstream lines(*text);
+    lines >> answer.verdict >> answer.seconds >> answer.kind_of_cause;
+    lines.ignore();
+    std::getline(lines, answer.cause);
+    std::getline(lines, answer.rendering);
+  }
+  return answer;
+}
+
+std::string warning_of(const std::string& verdict) {
+  const std::map<std::string, std::string> warnings = {
+      {"unrepeatable",
+       "reset() ignores its seed, or something else is random: one seed with the same actions gave different episodes. "
+       "Instances may then play the same episodes, which makes evaluations wrong, or a run may not repeat. Call "
+       "super().reset(seed=seed), draw all that varies from self.np_random, and keep nothing of earlier episodes"},
+      {"same-for-all-seeds",
+       "reset() ignores its seed: two seeds gave the same series of episodes. Instances then play the same episodes, "
+       "and evaluations repeat the first one. Call super().reset(seed=seed), and choose each episode with "
+       "self.np_random"},
+      {"disturbed",
+       "instances of the environment disturb each other: an episode changed, failed or hung when a second instance "
+       "stepped in the same process, so learning and returns may be wrong. Give each instance a simulator of its own, "
+       "or a process of its own with as many --workers as --envs (in prl evaluate, --evaluation-instances 1). If the "
+       "simulator is a server or a file, choose it by a parameter worker_index"}};
+  return warnings.contains(verdict) ? warnings.at(verdict) : "";
+}
+
+}  // namespace
+
+bool shares_interpreters(const RunConfiguration& c) {
+  RunConfiguration as_in_training = c;
+  as_in_training.environment_options.evaluation_instances = 0;
+  return evaluation_instances(as_in_training) > 1 || evaluation_instances(c) > 1;
+}
+
+ReplayFindings check_replay(const std::shared_ptr<PythonHost>& describing, const EnvironmentEntry& environment,
+                            const EnvironmentOptions& options, bool beside_another) {
+  const bool is_python = is_python_environment(environment.info().name);
+  if (describing == nullptr || !is_python || !options.replay_check) return {};
+  const double begin = monotonic_seconds();
+  const double timeout = options.timeout_seconds > 0.0 ? options.timeout_seconds : kSecondsAlone;
+  Answer answer = ask(*describing, "v", std::min(timeout, kSecondsAlone), "unchecked");
+  if (answer.verdict == "passed" && beside_another && answer.seconds < kLongestLoadingSeconds) {
+    // The other ranks describe the spaces meanwhile, and hold the numbers in between.
+    const std::string request = fmt::format("w{}", std::max(1, launched_ranks()));
+    const double generous_seconds = kSecondsAlone + 3 * answer.seconds;
+    answer = ask(*describing, request, generous_seconds, "disturbed");
+  }
+  std::string failure = warning_of(answer.verdict);
+  if (!failure.empty()) failure += " (--replay-check false omits this check)";
+  if (!failure.empty() && answer.kind_of_cause >= 0) {
+    failure += ". A likely cause is that " + answer.cause;
+    environment.warnings()->supersede(static_cast<WarningKind>(answer.kind_of_cause));
+  }
+  return {answer.verdict, failure, answer.rendering, monotonic_seconds() - begin};
+}
+
+void ReplayFindings::add_warnings_to(std::vector<std::string>& warnings) const {
+  if (!failure.empty()) warnings.push_back(failure);
+  if (!rendering.empty()) warnings.push_back(rendering);
+}
+
+}  // namespace prl
