@@ -98,7 +98,11 @@ void evaluate_table_for_target(const TrainOptions& options, RunConfiguration& co
   if (!options.look_every && !needs_default) return;
   const int steps_between = options.look_every.value_or(static_cast<int>(TabularConfiguration().look_every));
   require(steps_between >= 1, fmt::format("--look-every is {}: give a whole number of at least 1", steps_between));
-  configuration.evaluation.every_rounds = (steps_between - 1) / configuration.steps_per_round + 1;
+  const int rounds = (steps_between - 1) / configuration.steps_per_round + 1;
+  require(!options.written.contains("--evaluate-every") || rounds == configuration.evaluation.every_rounds,
+          fmt::format("--look-every {} means --evaluate-every {}, not {}: give one of them", steps_between, rounds,
+                      configuration.evaluation.every_rounds));
+  configuration.evaluation.every_rounds = rounds;
 }
 
 }  // namespace prl

@@ -101,6 +101,14 @@ def test_both_runners_take_the_same_words(tmp_path, runner, counted):
     assert any("evaluation_return" in point for point in record["curve"])
 
 
+@pytest.mark.parametrize(("more", "status"), [("--evaluate-every 4", 0), ("--evaluate-every 1", 2), ("--config f", 2)])
+def test_two_intervals_of_evaluation_must_agree(tmp_path, more, status):
+    (tmp_path / "f").write_text("evaluate_every = 0")
+    words = f"train {TAXI} --experience rollouts --steps 1k --steps-per-round 256 --look-every 1000 {more}"
+    outcome = run(words.split(), tmp_path)
+    assert (outcome.status, "--look-every" in outcome.errors) == (status, status != 0)
+
+
 @RUNNERS
 def test_a_longer_resumed_run_keeps_its_schedule(tmp_path, runner):
     base = f"{TAXI} {runner} --preset tuned --look-every 1024 --evaluation-episodes 2"
