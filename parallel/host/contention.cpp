@@ -65,6 +65,21 @@ bool has_mpi_rank(const std::filesystem::path& folder) {
   return false;
 }
 
+// Whether each of the `listed` lines of /proc/stat is one of `cpus`, or nothing if the lines' own numbers tell. lxcfs
+// lists only a container's CPUs, which are those of its first process, and numbers them from 0.
+std::vector<bool> own_lines(const cpu_set_t& cpus, std::size_t listed) {
+  std::vector<bool> own;
+  cpu_set_t container{};
+  sched_getaffinity(1, sizeof container, &container);
+  if (std::cmp_greater_equal(CPU_COUNT(&cpus), listed)) container = cpus;
+  CPU_OR(&container, &container, &cpus);
+  for (std::size_t cpu = 0; cpu < CPU_SETSIZE; ++cpu) {
+    if (CPU_ISSET(cpu, &container)) own.push_back(CPU_ISSET(cpu, &cpus));
+  }
+  if (own.size() < listed) own.clear();
+  return own;
+}
+
 }  // namespace
 
 int launcher_of_this_rank() {
@@ -92,11 +107,14 @@ void ContentionWatch::read_cpus(const cpu_set_t& cpus, Reading& reading) const {
   std::ifstream stat(proc_ / "stat");
   std::string line;
   std::getline(stat, line);  // The first line is the sum of the others.
-  while (std::getline(stat, line) && line.starts_with("cpu")) {
-    std::istringstream fields(line.substr(3));
+  std::vector<std::string> lines;
+  while (std::getline(stat, line) && line.starts_with("cpu")) lines.push_back(line.substr(3));
+  const std::vector<bool> own = own_lines(cpus, lines.size());
+  for (std::size_t place = 0; place < lines.size(); ++place) {
+    std::istringstream fields(lines[place]);
     std::size_t cpu = 0;
     fields >> cpu;
-    if (cpu >= CPU_SETSIZE || !CPU_ISSET(cpu, &cpus)) continue;
+    if (own.empty() ? cpu >= CPU_SETSIZE || !CPU_ISSET(cpu, &cpus) : !own[place]) continue;
     std::array<double, 8> ticks{};
     for (double& count : ticks) fields >> count;
     const auto [user, nice, system, idle, io_wait, irq, soft_irq, stolen] = ticks;

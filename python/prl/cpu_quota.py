@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections import Counter
 from contextlib import suppress
 from pathlib import Path
 
@@ -27,3 +28,14 @@ def cpu_quota(membership: str | None = None, root: Path = Path("/sys/fs/cgroup")
             if len(words) == 2 and all(word.isdigit() for word in words):
                 quotas.append((int(words[0]) / int(words[1]), folder))
     return min(quotas, key=lambda one: one[0])
+
+
+def group_counts(folder: Path | None) -> Counter[str]:
+    """The counts in a control group's cpu.stat. They include its CPU time `usage_usec` in version 1 too."""
+    counts: Counter[str] = Counter()
+    if folder:
+        accounting = Path(str(folder).replace("/cpu", "/cpuacct", 1), "cpuacct.usage")
+        counts["usage_usec"] = int(_text(accounting) or 0) // 1000
+        for name, count in map(str.split, _text(folder / "cpu.stat").splitlines()):
+            counts[name] = int(count)
+    return counts

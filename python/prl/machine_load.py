@@ -1,6 +1,6 @@
 """How busy the machine was beside the measurement: what other processes and other virtual machines took of it.
 
-  others = (cores that other processes kept busy - cores beyond the CPU quota) / usable cores
+  others = (usable cores - cores that other processes left of the CPUs and of the CPU quota) / usable cores
   steal  = time in which the host ran something else / (that time + busy time)
 
 Both come from /proc/stat, for the CPUs of the affinity mask. Time is stolen only from a CPU that has work. What another
@@ -20,7 +20,7 @@ from typing import Any
 
 import numpy as np
 
-from prl.cpu_quota import cpu_quota
+from prl.cpu_quota import cpu_quota, group_counts
 
 OTHERS_LIMIT = 0.05
 STEAL_LIMIT = 0.02
@@ -61,17 +61,20 @@ def parse_stat(text: str, cpus: Collection[int] = ()) -> tuple[float, float, int
     """Busy and stolen seconds so far of `cpus`, or else of all cores, and how many cores there are."""
     ticks = os.sysconf("SC_CLK_TCK")
     lines = [line.split() for line in text.splitlines() if line.startswith("cpu")]
-    chosen = [line for line in lines[1:] if int(line[0].removeprefix("cpu")) in cpus]
+    # lxcfs lists only a container's CPUs, which are those of its first process, and numbers them from 0.
+    numbers = sorted(cpus if len(cpus) >= len(lines[1:]) else {*cpus, *os.sched_getaffinity(1)})
+    if len(numbers) < len(lines[1:]):
+        numbers = [int(line[0].removeprefix("cpu")) for line in lines[1:]]
+    chosen = [line for number, line in zip(numbers, lines[1:]) if number in cpus]
     totals = [sum(int(line[column]) for line in chosen or lines[:1]) for column in range(1, 9)]
     user, nice, system, _idle, _iowait, irq, softirq, steal = totals
     return (user + nice + system + irq + softirq) / ticks, steal / ticks, len(chosen or lines[1:])
 
 
-def others_share(other_cores: float, cpus: int, quota: float) -> float:
-    """The share of the usable cores that other processes took, if they kept `other_cores` of the `cpus` busy."""
+def others_share(other_cores: float, cpus: int, quota: float, other_cores_of_quota: float = 0.0) -> float:
+    """The share of the usable cores that other processes took, by their use of the `cpus` and of the quota."""
     usable = min(cpus, quota)
-    spare = cpus - usable
-    return max(0.0, other_cores - spare) / usable
+    return max(0.0, other_cores - (cpus - usable), other_cores_of_quota - (quota - usable)) / usable
 
 
 def _own_seconds() -> float:
@@ -104,15 +107,17 @@ class LoadWatch:
         self._started = time.monotonic()
         self._busy, self._steal, self._cores = parse_stat(Path("/proc/stat").read_text(encoding="ascii"), self._cpus)
         self._own = _own_seconds()
+        self._quota, self._group = cpu_quota()
+        self._counts = group_counts(self._group)
 
     def load(self) -> Load:
         busy, steal, cores = parse_stat(Path("/proc/stat").read_text(encoding="ascii"), self._cpus)
         seconds = max(1e-9, time.monotonic() - self._started)
         busy_seconds = busy - self._busy
         stolen_seconds = steal - self._steal
-        quota, _ = cpu_quota()
-        other_cores = (busy_seconds - (_own_seconds() - self._own)) / seconds
+        own = _own_seconds() - self._own
+        of_group = (group_counts(self._group) - self._counts)["usage_usec"] / 1e6
+        others = others_share((busy_seconds - own) / seconds, cores, self._quota, (of_group - own) / seconds)
         # A run that mostly sleeps has few ticks, of which a single stolen one would be a large share.
         wanted_seconds = max(busy_seconds + stolen_seconds, seconds)
-        usable_cores = math.ceil(min(cores, quota))
-        return Load(others_share(other_cores, cores, quota), stolen_seconds / wanted_seconds, self._average, usable_cores)
+        return Load(others, stolen_seconds / wanted_seconds, self._average, math.ceil(min(cores, self._quota)))

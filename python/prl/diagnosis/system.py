@@ -10,7 +10,7 @@ from contextlib import suppress
 from itertools import pairwise
 from pathlib import Path
 
-from prl.cpu_quota import cpu_quota
+from prl.cpu_quota import cpu_quota, group_counts
 from prl.launcher import processes_of_session
 from prl.machine_load import others_share, parse_stat
 from prl.memory import available_bytes
@@ -29,13 +29,6 @@ def usable_cores() -> float:
     return min(len(os.sched_getaffinity(0)), cpu_quota()[0])
 
 
-def _periods() -> list[int]:
-    """The number of the CPU quota's periods so far, and of those in which it throttled the group."""
-    _, folder = cpu_quota()
-    counts = dict(line.split() for line in _text(folder / "cpu.stat").splitlines()) if folder else {}
-    return [int(counts.get(name, 0)) for name in ("nr_periods", "nr_throttled")]
-
-
 def thread_state(thread: int) -> str:
     """The kernel's state of a thread: R runnable, S or D blocked, t paused by a sampler, and '' once it is gone."""
     return _text(Path(f"/proc/{thread}/task/{thread}/stat")).rpartition(") ")[2][:1]
@@ -48,7 +41,7 @@ class SystemWatch:
         self._session, self._memory = session, list[tuple[float, int]]()
         self._threads: dict[tuple[int, int], tuple[float, float]] = {}  # seconds on a core, and waiting for one
         self.look()
-        self._first = (dict(self._threads), self._periods, self._busy)
+        self._first = (dict(self._threads), self._counts, self._busy)
 
     def look(self) -> None:
         pages = 0
@@ -60,7 +53,7 @@ class SystemWatch:
                         self._threads[process, int(thread)] = (int(words[0]) / 1e9, int(words[1]) / 1e9)
         if pages or not self._memory:
             self._memory.append((time.monotonic(), pages * os.sysconf("SC_PAGE_SIZE")))
-            self._periods = _periods()
+            self._counts = group_counts(cpu_quota()[1])
             self._busy = parse_stat(_text(Path("/proc/stat")), os.sched_getaffinity(0))
 
     def _growth(self) -> float:
@@ -84,17 +77,21 @@ class SystemWatch:
         return {thread: running for (_, thread), (running, _) in self._used().items()}
 
     def document(self, python_threads: Collection[int] = (), workers: Collection[int] = ()) -> Record:
-        _, periods, (busy, _, cores) = self._first
+        _, first_counts, (busy, _, cores) = self._first
         seconds, used = self._seconds(), self._used()
         working = {key: own for key, own in used.items() if own[0] > _BUSY_SHARE}
         own_cores, quota = sum(own[0] for own in used.values()), cpu_quota()[0]
+        counts = self._counts - first_counts
+        other_cores = (self._busy[0] - busy) / seconds - own_cores
         available = available_bytes()
         return {
             "cores": len(os.sched_getaffinity(0)),
             "cores_used": own_cores,
-            "other_processes": others_share((self._busy[0] - busy) / seconds - own_cores, cores, quota),
+            "other_processes": others_share(
+                other_cores, cores, quota, counts["usage_usec"] / 1e6 / seconds - own_cores
+            ),
             "quota_cores": quota if math.isfinite(quota) else None,
-            "throttled_share": (self._periods[1] - periods[1]) / max(1, self._periods[0] - periods[0]),
+            "throttled_share": counts["nr_throttled"] / max(1, counts["nr_periods"]),
             "busy_processes": len({process for process, _ in working}),
             "busy_threads": len(working),
             "pool_threads_waiting": sum(

@@ -109,7 +109,8 @@ struct Verdict {
 Verdict verdict_on(const Machine& machine) {
   const auto proc = std::filesystem::temp_directory_path() / ("prl-proc-" + std::to_string(getpid()));
   cpu_set_t cpus{};
-  for (int cpu = 0; cpu < machine.cpus; ++cpu) CPU_SET(static_cast<std::size_t>(cpu), &cpus);
+  // As under lxcfs, the CPUs have other numbers than in /proc/stat.
+  for (int cpu = 1; cpu <= machine.cpus; ++cpu) CPU_SET(static_cast<std::size_t>(cpu), &cpus);
   std::vector<int> counts(static_cast<std::size_t>(machine.threads));
   std::iota(counts.begin(), counts.end(), 1);
   ThreadTuner tuner(counts, counts);
