@@ -53,6 +53,7 @@ int main(int argc, char** argv) try {
   Settings settings;
   std::string mode = "serial";
   double step_milliseconds = 0.0;
+  double step_cpu_milliseconds = 0.0;
   CLI::App app("Trains PPO on Pendulum. All modes on the CPU end with the same weights.");
   app.option_defaults()->always_capture_default();
   app.add_option("--mode", mode, "where the workers run; gpu has threads, and learns on a CUDA device")
@@ -61,12 +62,16 @@ int main(int argc, char** argv) try {
   app.add_option("--rounds", settings.rounds, "rounds of 2,048 steps")->check(CLI::Range(1, 1'000'000));
   app.add_option("--seed", settings.seed, "seeds the weights and the environments");
   app.add_option("--step-ms", step_milliseconds, "milliseconds that each step sleeps")->check(CLI::Range(0.0, 1e3));
+  app.add_option("--step-cpu-ms", step_cpu_milliseconds, "milliseconds that each step computes")
+      ->check(CLI::Range(0.0, 1e3));
   CLI11_PARSE(app, argc, argv);
   if (std::isnan(step_milliseconds)) throw std::invalid_argument("--step-ms needs a number");
+  if (std::isnan(step_cpu_milliseconds)) throw std::invalid_argument("--step-cpu-ms needs a number");
   if (mode == "serial" && settings.workers > 1) throw std::invalid_argument("several workers need another --mode");
   const bool is_rank = std::getenv("OMPI_COMM_WORLD_SIZE") != nullptr || std::getenv("PMI_SIZE") != nullptr;
   if (is_rank && mode != "mpi") throw std::invalid_argument("under mpirun, give --mode mpi");
   settings.step_seconds = step_milliseconds / 1000;
+  settings.step_cpu_seconds = step_cpu_milliseconds / 1000;
   settings.learns_on_gpu = mode == "gpu";
   settings.after_round = Report{.last_round = settings.rounds};
 

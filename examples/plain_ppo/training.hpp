@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <ctime>
 #include <functional>
 #include <thread>
 
@@ -20,13 +21,27 @@ struct Settings {
   int workers = 1;
   int rounds = 30;
   int seed = 1;
-  double step_seconds = 0.0;  // each step sleeps this long, as if it waited for a slow simulator
+  double step_seconds = 0.0;      // each step sleeps this long, as if it waited for a slow simulator
+  double step_cpu_seconds = 0.0;  // each step computes this long, as a physics engine would
   bool learns_on_gpu = false;
   std::function<void(const Round&)> after_round;
 };
 
 inline double now() {
   return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count();
+}
+
+// Keeps the core busy. The clock counts only this thread's CPU time, so workers that share a core gain nothing.
+inline void compute_for(double seconds) {
+  if (seconds <= 0.0) return;
+  const auto cpu_seconds = [] {
+    timespec time{};
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+    return static_cast<double>(time.tv_sec) + 1e-9 * static_cast<double>(time.tv_nsec);
+  };
+  const double end = cpu_seconds() + seconds;
+  while (cpu_seconds() < end) {
+  }
 }
 
 inline int first_environment(int worker, int workers) { return worker * kEnvironments / workers; }
@@ -36,7 +51,9 @@ inline int first_environment(int worker, int workers) { return worker * kEnviron
 class Worker {
  public:
   Worker(const Settings& settings, int index)
-      : first_(first_environment(index, settings.workers)), step_cost_(settings.step_seconds) {
+      : first_(first_environment(index, settings.workers)),
+        step_cost_(settings.step_seconds),
+        step_cpu_seconds_(settings.step_cpu_seconds) {
     for (int number = first_; number < first_environment(index + 1, settings.workers); ++number) {
       std::seed_seq seeds{settings.seed, number};
       Environment& environment = environments_.emplace_back(Environment{Pendulum(), std::mt19937(seeds)});
@@ -59,6 +76,7 @@ class Worker {
       step.is_last = pendulum.is_out_of_time() ? 1 : 0;
       if (pendulum.is_out_of_time()) pendulum.reset(generator);
       std::this_thread::sleep_for(step_cost_);
+      compute_for(step_cpu_seconds_);
     }
     return part;
   }
@@ -71,6 +89,7 @@ class Worker {
 
   int first_;
   std::chrono::duration<double> step_cost_;
+  double step_cpu_seconds_;
   std::vector<Environment> environments_;
   Policy policy_;
 };

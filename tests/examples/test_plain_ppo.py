@@ -26,7 +26,7 @@ def digest(folder, words, ranks=0):
 def test_all_modes_on_the_cpu_end_with_the_serial_weights(tmp_path):
     serial = digest(tmp_path, "")
     assert digest(tmp_path, "--mode threads --workers 3 --step-ms 0.01") == serial
-    assert digest(tmp_path, "--mode processes --workers 3") == serial
+    assert digest(tmp_path, "--mode processes --workers 3 --step-cpu-ms 0.01") == serial
     assert digest(tmp_path, "--mode mpi", ranks=3) == serial
     assert digest(tmp_path, "--seed 2") != serial
 
@@ -39,6 +39,15 @@ def test_the_threads_mode_has_one_thread_for_each_worker():
         threads = len(os.listdir(f"/proc/{process.pid}/task"))
         process.kill()
     assert threads <= 3
+
+
+def test_a_step_that_computes_takes_its_cpu_time(tmp_path):
+    """Load can only lengthen a run. Without the option, a round takes about a third of this time."""
+    before = os.times().children_user + os.times().children_system
+    outcome = plain(tmp_path, "--rounds 1 --step-cpu-ms 1")
+    assert os.times().children_user + os.times().children_system - before >= 2.048
+    collecting_seconds = float(outcome.output.splitlines()[1].split()[2])
+    assert collecting_seconds >= 2.048
 
 
 def test_it_learns_to_swing_the_pendulum_up(tmp_path):
@@ -56,6 +65,8 @@ def test_it_learns_to_swing_the_pendulum_up(tmp_path):
         ("--mode threads --workers 17", "--workers"),
         ("--workers 2", "--mode"),
         ("--step-ms nan", "--step-ms"),
+        ("--step-cpu-ms nan", "--step-cpu-ms"),
+        ("--step-cpu-ms -1", "--step-cpu-ms"),
         ("--mode mpi --workers 2", "mpirun"),
     ],
 )
