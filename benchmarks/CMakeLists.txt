@@ -54,6 +54,7 @@ prl_add_benchmark(micro/tabular_updates prl_tabular)
 prl_add_benchmark(micro/thread_team)
 if(TARGET prl_mujoco_headers)
   prl_add_benchmark(micro/simulator_stepping prl_simulators prl_mujoco_headers prl_runner fmt::fmt)
+  configure_file(micro/global_draws.py global_draws.py COPYONLY)
 else()
   # `make bench` asks for this target where a filter names its rows.
   add_custom_target(simulator_stepping)

@@ -1,22 +1,32 @@
 // Steps/s of the MuJoCo, Python and Atari back ends under random actions, observations and resets included.
 //
 // The environments are divided among the workers, which synchronise after every `sync` steps: after each one, as a
-// vector environment does, or after a rollout. The limit for MuJoCo is a bare loop of mj_step under the same actions.
+// vector environment does, or after a rollout. Each time, the calling thread gives every worker its next actions, and
+// reads its observations. The rows simulator/collect take rollouts as a training does: on one core, with a 64x64 policy
+// that runs inside the environment's interpreter. A row fails if its observations stand still. The rows with `draws:`
+// differ only in the random generators that their environment uses (global_draws.py).
+//
+// The limit for MuJoCo is a bare loop of mj_step under the same actions.
 // The row plain_model is that loop with Gymnasium's unchanged model, in which MuJoCo searches for contacts.
 #include <benchmark/benchmark.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
+#include <filesystem>
 #include <optional>
 #include <thread>
 #include <vector>
 
+#include "benchmarks/micro/support/checksum.hpp"
 #include "benchmarks/micro/support/harness.hpp"
+#include "benchmarks/micro/support/preset_network.hpp"
 #include "core/numerics/random.hpp"
 #include "envs/external/python_backend.hpp"
 #include "envs/mujoco/listed_contacts.hpp"
 #include "envs/mujoco/mujoco_backend.hpp"
 #include "envs/runtime/simulator_entry.hpp"
+#include "parallel/transport/core_choice.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/turn_gate.hpp"
 #include "runner/process/turns.hpp"
@@ -55,11 +65,28 @@ class Worker {
   Worker(const EnvironmentEntry& entry, int first, int count)
       : batch_(entry.batches({NetworkLayout(entry.info().fitted({})), 1, {}})(first, count)),
         actions_(entry.info(), first, count),
-        observations_(area(count, entry.info().step_observation_size())) {}
+        given_actions_(area(count, entry.info().action_size())),
+        observations_(area(count, entry.info().step_observation_size())) {
+    give_actions();
+  }
+
+  void give_actions() { std::copy_n(actions_.next(), given_actions_.size(), given_actions_.begin()); }
+  std::uint32_t read_observations() const { return checksum(std::as_bytes(std::span(observations_))); }
+
+  // A taxi can stand at a wall for some steps, and a game of Pong begins with a pause.
+  bool moves_on() {
+    constexpr int kMostSteps = 100;
+    const std::uint32_t before = read_observations();
+    for (int t = 0; t < kMostSteps && read_observations() == before; ++t) {
+      give_actions();
+      step(1);
+    }
+    return read_observations() != before;
+  }
 
   void step(int steps) {
     for (int t = 0; t < steps; ++t) {
-      batch_->step(actions_.next(), kNever);
+      batch_->step(t == 0 ? given_actions_.data() : actions_.next(), kNever);
       batch_->observe(observations_.data());
     }
   }
@@ -67,6 +94,7 @@ class Worker {
  private:
   std::unique_ptr<EnvironmentBatch> batch_;
   RandomActions actions_;
+  std::vector<float> given_actions_;
   std::vector<float> observations_;
 };
 
@@ -87,9 +115,11 @@ void time_workers(benchmark::State& state, std::vector<Worker>& workers, int ste
   }
   const CoreShare share(0, count);
   while (state.KeepRunning()) {
+    for (Worker& worker : workers) worker.give_actions();
     gate.start();
     workers.front().step(steps);
     gate.await_followers(waiter);
+    for (const Worker& worker : workers) benchmark::DoNotOptimize(worker.read_observations());
   }
   end.store(true);
   gate.start();
@@ -137,8 +167,48 @@ void step_simulators(benchmark::State& state, const std::string& name, int count
   await_turn_of_benchmark(Rounds::kRemain);
   time_workers(state, workers, steps);
   if (!entry->failure().empty()) throw EnvironmentError(entry->failure());
+  if (!std::ranges::all_of(workers, &Worker::moves_on)) throw EnvironmentError("the observations stand still");
   set_rate(state, "steps/s", static_cast<double>(state.iterations()) * steps * environments);
   label_oversubscribed(state, count);
+} catch (const EnvironmentError& error) {
+  skip(state, error.what());
+}
+
+struct Rollouts {
+  explicit Rollouts(const std::string& its_name)
+      : name(its_name),
+        network(make_preset_network("tuned", name, 1)),
+        layout{kRolloutSteps, network.layout.spec.step_observation_size(), network.layout.spec.step_action_size()},
+        blocks(layout.block_bytes() * kEnvironments),
+        actor(network.environment->actors({.layout = network.layout, .seed = 1, .step_cost = {}})(0, kEnvironments)) {}
+
+  // Returns the checksum of the steps.
+  std::uint32_t collect() {
+    const SegmentView segment(layout, blocks.data(), 0, kEnvironments);
+    if (!actor->collect(network.parameters.data(), segment, kNever)) {
+      throw EnvironmentError(network.environment->failure());
+    }
+    return checksum(blocks.span());
+  }
+
+  std::string name;
+  PresetNetwork network;
+  SegmentLayout layout;
+  AlignedBuffer<std::byte> blocks;
+  std::unique_ptr<Actor> actor;
+};
+
+std::optional<Rollouts> last_rollouts;
+
+void collect_rollouts(benchmark::State& state, const std::string& name) try {
+  const ConfinedCores one_core(1);
+  if (!last_rollouts || last_rollouts->name != name) last_rollouts.emplace(name);
+  await_turn_of_benchmark(Rounds::kRemain);
+  const std::uint32_t first = last_rollouts->collect();
+  std::uint32_t last = first;
+  while (state.KeepRunning()) last = last_rollouts->collect();
+  if (last == first) throw EnvironmentError("the observations stand still");
+  set_rate(state, "steps/s", static_cast<double>(state.iterations()) * kRolloutSteps * kEnvironments);
 } catch (const EnvironmentError& error) {
   skip(state, error.what());
 }
@@ -155,6 +225,8 @@ void step_bare(benchmark::State& state, const MujocoTask& task, bool lists_conta
       for (int frame = 0; frame < task.frame_skip; ++frame) api.step(model.get(), data.get());
     }
   }
+  const double episode_seconds = kMujocoTimeLimit * task.frame_skip * model->opt.timestep;
+  if (data->time < 0.999 * episode_seconds) throw EnvironmentError("the simulation has not reached the episode's end");
   set_rate(state, "steps/s", static_cast<double>(state.iterations()) * kMujocoTimeLimit);
 } catch (const EnvironmentError& error) {
   skip(state, error.what());
@@ -164,6 +236,11 @@ void register_stepping(const std::string& environment, int workers, int steps, i
   const std::string name =
       fmt::format("simulator/step/{}/environments:{}/workers:{}/sync:{}", environment, environments, workers, steps);
   benchmark::RegisterBenchmark(name.c_str(), step_simulators, environment, workers, steps, environments)->UseRealTime();
+}
+
+void register_collecting(const std::string& title, const std::string& environment) {
+  const std::string name = fmt::format("simulator/collect/{}/environments:{}", title, kEnvironments);
+  benchmark::RegisterBenchmark(name.c_str(), collect_rollouts, environment)->UseRealTime();
 }
 
 void register_all() {
@@ -178,6 +255,11 @@ void register_all() {
   for (const std::string name : {"gym:CartPole-v1", "gym:Taxi-v4", "vector:CartPole-v1"})
     register_stepping(name, 1, kRolloutSteps);
   register_stepping("gym:CartPole-v1", 1, 1);
+  for (const std::string name : {"gym:CartPole-v1", "gym:LunarLander-v3"}) register_collecting(name, name);
+  const std::filesystem::path file = std::filesystem::read_symlink("/proc/self/exe").parent_path() / "global_draws.py";
+  for (const std::string source : {"own", "numpy", "random", "both"}) {
+    register_collecting("draws:" + source, fmt::format("py:{}:draws_{}", file.string(), source));
+  }
   for (const int workers : {1, 2}) register_stepping("HalfCheetah-v5", workers, 1, kManyEnvironments);
   for (const int workers : {1, 2}) register_stepping("ALE/Pong-v5", workers, kRolloutSteps);
 }
@@ -190,5 +272,6 @@ int main(int argc, char** argv) {
   const int status = prl::run_benchmarks(argc, argv);
   prl::await_turn_of_benchmark(prl::Rounds::kFinished);
   prl::last_team.reset();
+  prl::last_rollouts.reset();
   return status;
 }

@@ -18,7 +18,10 @@ ROWS_OF_PROGRAM = {
         "environment/step/Acrobot-v1/float/environments:64",
         "environment/step/Pendulum-v1/float/environments:1024",
     ),
-    "simulator_stepping": ("simulator/step/gym:CartPole-v1/environments:8/workers:1/sync:1",),
+    "simulator_stepping": (
+        "simulator/step/gym:CartPole-v1/environments:8/workers:1/sync:1",
+        "simulator/collect/draws:both/environments:8",
+    ),
     "policy_inference": ("policy/forward/d4/kernel/batch:1", "policy/forward/d4/kernel/batch:16"),
     "policy_update": ("a2c/update/tuned/flat", "vtrace/update/tuned/flat", "reinforce/update/baseline/flat"),
     "ppo_update": ("ppo/update/d4/divided/threads:2",),
