@@ -3,11 +3,12 @@
 //   agreement/update/KIND/members:2          sum of the gradients, Adam's step, everybody has the new parameters
 //   agreement/all_reduce/KIND/members:2…4    the same without the optimiser: everybody has the sum
 //   agreement/all_reduce/KIND/floats:N/members:2    the same for two 64x64 networks, and for the Nature CNN
+//   agreement/write_and_read/mpi[/floats:N]/members:2    only the writing and reading, which all other rows include
 //
 // KIND: threads of one learner, forked processes on shared memory, MPI ranks by the suite's messages, or on shared memory as
 // well. For all_reduce also MPI ranks on a ring or by recursive halving and doubling, the MPI library's reduce-scatter and
-// all-gather in their place, and its MPI_Allreduce, the bound that it sets. Gradients are given: computing them is
-// ppo_update's subject.
+// all-gather in their place, and its MPI_Allreduce, the bound that it sets. In each iteration every member reads
+// the last result and writes a new gradient. Computing one is ppo_update's subject. A row fails if a result was wrong.
 #include <algorithm>
 #include <functional>
 #include <memory>
@@ -17,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "benchmarks/micro/support/flat_learner.hpp"
+#include "benchmarks/micro/support/checked_learner.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
@@ -44,6 +45,20 @@ constexpr int kMembers = 2;
 void count_updates(benchmark::State& state, int members = kMembers) {
   set_rate(state, "updates/s", static_cast<double>(state.iterations()));
   label_oversubscribed(state, members);
+}
+
+// Every row makes one update before its timed ones, or one round of them.
+void check_sums(benchmark::State& state, CheckedLearner& learner, int members = kMembers) {
+  const long updates = learner.updates_due() + state.iterations();
+  if (!learner.saw_every_sum(updates, members)) state.SkipWithError("a member has read a wrong sum of the gradients");
+}
+
+template <typename Agreement>
+void make_updates(IterationCount count, CheckedLearner& learner, Agreement& agreement) {
+  for (IterationCount i = 0; i < count; ++i) {
+    learner.compute_gradient(0, 0);
+    agreement.update(learner);
+  }
 }
 
 // In shared memory the cores divide the vectors: all gradients are read and their sum is written; Adam's step has the
@@ -88,10 +103,11 @@ void with_threads(benchmark::State& state, Application application, std::size_t 
   // As many updates a round as PPO's, because the threads are woken once a round. The CNN's take longer, so fewer do.
   const int updates = floats > kParameters ? 10 : 320;
   OwnStorage storage(kMembers, floats);
-  FlatLearner learner(storage.spans(), application, updates);
+  CheckedLearner learner(storage.spans(), application, updates, 0);
   ThreadUpdate threads(learner, kMembers, kMembers);
   threads.run();  // Each row first touches its memory untimed, which takes as long as several updates.
   while (state.KeepRunningBatch(updates)) threads.run();
+  check_sums(state, learner);
   count_updates(state);
   require_sum(state, application, floats);
 }
@@ -105,29 +121,35 @@ void with_processes(benchmark::State& state, Application application, std::size_
   ProcessGroup processes(
       kMembers,
       [&](int member) {
-        FlatLearner learner(storage_of(board, member), application, 1);
+        CheckedLearner learner(storage_of(board, member), application, 1, member);
         SharedGradients agreement(board, member);
-        for (IterationCount i = 0; i <= state.max_iterations; ++i) agreement.update(learner);
+        make_updates(state.max_iterations + 1, learner, agreement);
       },
       [] {});
-  FlatLearner learner(storage_of(board, 0), application, 1);
+  CheckedLearner learner(storage_of(board, 0), application, 1, 0);
   SharedGradients agreement(board, 0, [&processes] { processes.check_alive(); });
-  agreement.update(learner);
-  while (state.KeepRunning()) agreement.update(learner);
+  make_updates(1, learner, agreement);
+  while (state.KeepRunning()) make_updates(1, learner, agreement);
+  check_sums(state, learner);
   count_updates(state);
   require_sum(state, application, floats);
+}
+
+template <typename Agreement>
+void time_ranks(benchmark::State& state, CheckedLearner& learner, Agreement& agreement, IterationCount batch,
+                const MpiSession& session) {
+  make_updates(1, learner, agreement);
+  measure_ranks(state, session, batch, [&](IterationCount count) { make_updates(count, learner, agreement); });
+  check_sums(state, learner, session.size());
+  count_updates(state, session.size());
 }
 
 void with_ranks_on_a_board(benchmark::State& state, Application application, std::size_t floats, IterationCount batch,
                            MpiSession& session) {
   GradientBoard board = make_board_of_ranks(session, floats);
-  FlatLearner learner(storage_of(board, session.rank()), application, 1);
+  CheckedLearner learner(storage_of(board, session.rank()), application, 1, session.rank());
   SharedGradients agreement(board, session.rank(), waiter_on_board(session));
-  agreement.update(learner);
-  measure_ranks(state, session, batch, [&](IterationCount iterations) {
-    for (IterationCount i = 0; i < iterations; ++i) agreement.update(learner);
-  });
-  count_updates(state, session.size());
+  time_ranks(state, learner, agreement, batch, session);
   require_sum(state, application, floats, session.size());
 }
 
@@ -144,30 +166,42 @@ std::unique_ptr<GradientCollective> by_the_library(MpiTransport& transport, std:
 void with_ranks(benchmark::State& state, Application application, std::size_t floats,
                 const CollectiveFactory& collective, IterationCount batch, MpiSession& session) {
   OwnStorage storage(1, floats);
-  FlatLearner learner(storage.spans(), application, 1);
+  CheckedLearner learner(storage.spans(), application, 1, session.rank());
   MpiTransport transport(session);
   TransportGradients agreement(transport, floats, 1, collective(transport, floats));
-  agreement.update(learner);
-  measure_ranks(state, session, batch, [&](IterationCount iterations) {
-    for (IterationCount i = 0; i < iterations; ++i) agreement.update(learner);
-  });
-  count_updates(state, session.size());
+  time_ranks(state, learner, agreement, batch, session);
   require_all_reduce(state, floats, session.size());
 }
 
+struct LibraryAllReduce {
+  void update(Learner& learner) const {
+    const std::span<float> sum = learner.parameters();
+    check_mpi(MPI_Allreduce(learner.gradient(0).data(), sum.data(), static_cast<int>(sum.size()), MPI_FLOAT, MPI_SUM,
+                            communicator),
+              "sum the gradients");
+  }
+  MPI_Comm communicator;
+};
+
 void with_mpi_library(benchmark::State& state, std::size_t floats, IterationCount batch, const MpiSession& session) {
   OwnStorage storage(1, floats);
-  const auto sum = [&](IterationCount iterations) {
-    for (IterationCount i = 0; i < iterations; ++i) {
-      check_mpi(MPI_Allreduce(storage.gradients[0].data(), storage.parameters.data(), static_cast<int>(floats),
-                              MPI_FLOAT, MPI_SUM, session.communicator()),
-                "sum the gradients");
-    }
-  };
-  sum(1);
-  measure_ranks(state, session, batch, sum);
-  count_updates(state, session.size());
+  CheckedLearner learner(storage.spans(), Application::kCopy, 1, session.rank());
+  const LibraryAllReduce library{session.communicator()};
+  time_ranks(state, learner, library, batch, session);
   require_all_reduce(state, floats, session.size());
+}
+
+void write_and_read(benchmark::State& state, std::size_t floats, IterationCount batch, const MpiSession& session) {
+  OwnStorage storage(1, floats);
+  CheckedLearner learner(storage.spans(), Application::kCopy, 1, 0);
+  std::ranges::fill(learner.parameters(), 1.0F);  // pages that were never written would all be one page of zeros
+  measure_ranks(state, session, batch, [&](IterationCount count) {
+    for (IterationCount i = 0; i < count; ++i) learner.compute_gradient(0, 0);
+  });
+  if (learner.gradient(0).back() != CheckedLearner::gradient_value(state.iterations() - 1, 0)) {
+    state.SkipWithError("the gradient was not written");
+  }
+  count_updates(state, session.size());
 }
 
 constexpr IterationCount kBatch = 32;
@@ -211,6 +245,8 @@ void register_collectives(std::size_t floats, std::optional<MpiSession>& session
     register_mpi(with_count(name + "mpi_library", floats, members), members, 20 * kBatch,
                  [floats, &session](benchmark::State& state) { with_mpi_library(state, floats, kBatch, *session); });
   }
+  register_mpi(with_count("agreement/write_and_read/mpi", floats, kMembers), kMembers, 20 * kBatch,
+               [floats, &session](benchmark::State& state) { write_and_read(state, floats, kBatch, *session); });
 }
 
 }  // namespace

@@ -3,15 +3,19 @@
 //   environment/step/ENVIRONMENT/SCALAR/environments:N     one call steps N environments; steps/s counts all of them
 //   environment/observed/ENVIRONMENT/double/environments:N     the same, and the observations written, as other
 //                                                          libraries' step() does: for the comparison with them
+//   environment/observed/ENVIRONMENT/float/environments:N      the same in the precision of a training
 //   environment/segment/ENVIRONMENT/steps:T/environments:N/threads:W     one call steps N environments T times, which W
 //                                                          threads share, each with its own: they meet once a segment
 //   environment/in_turns/ENVIRONMENT/steps:T/environments:N/threads:2    the same, in turns of milliseconds with one thread
 //                                                          on either core: counters have the median speedup over each
 //
 // Actions are drawn beforehand. With random actions a CartPole episode lasts some 22 steps, so that resets, with their
-// random numbers, are part of the figure, as they are of other libraries'.
+// random numbers, are part of the figure, as they are of other libraries'. The rows `step` and `observed` fail if a
+// further step differs from the environment's scalar code.
 #include <algorithm>
+#include <array>
 #include <atomic>
+#include <cmath>
 #include <memory>
 #include <optional>
 #include <string>
@@ -46,6 +50,25 @@ AlignedBuffer<float> random_actions(int environments) {
   return actions;
 }
 
+template <Environment E>
+bool steps_like_scalar_code(VectorEnv<E>& batch, const float* actions, float* observations) {
+  using Scalar = typename E::Scalar;
+  std::vector<typename E::State> states(static_cast<std::size_t>(batch.count()));
+  for (std::size_t i = 0; i < states.size(); ++i) states[i] = batch.state(static_cast<int>(i));
+  batch.step(actions);
+  batch.observe(observations);
+  const auto is_near = [](float value, Scalar wanted) { return std::abs(value - static_cast<float>(wanted)) < 1e-4F; };
+  for (std::size_t i = 0; i < states.size(); ++i) {
+    const auto action = static_cast<Scalar>(actions[i]);
+    if (!is_near(batch.rewards()[i], E::step(states[i], &action).reward)) return false;
+    std::array<Scalar, E::kObservationSize> wanted{};
+    E::observe(states[i], wanted.data());
+    const float* rows = batch.ends()[i] != 0 ? batch.final_observations() : observations;
+    if (!std::ranges::equal(std::span(rows + i * wanted.size(), wanted.size()), wanted, is_near)) return false;
+  }
+  return true;
+}
+
 template <Environment E, bool kObserved>
 void step_environments(benchmark::State& state, int environments) {
   VectorEnv<E> batch(kSeed, 0, environments);
@@ -61,6 +84,9 @@ void step_environments(benchmark::State& state, int environments) {
     benchmark::DoNotOptimize(batch.rewards());
     benchmark::ClobberMemory();
     set = (set + 1) % kActionSets;
+  }
+  if (!steps_like_scalar_code(batch, actions.data(), observations.data())) {
+    state.SkipWithError("a step differs from the environment's scalar code");
   }
   set_rate(state, "steps/s", static_cast<double>(state.iterations()) * environments);
 }
@@ -186,10 +212,10 @@ void register_scalar(const std::string& scalar) {
 
 // By the wall clock, as others are timed.
 template <Environment E>
-void register_observed() {
+void register_observed(const std::string& scalar) {
   for (const int environments : {16, 256, 4096}) {
-    const std::string name =
-        "environment/observed/" + std::string(E::kName) + "/double/environments:" + std::to_string(environments);
+    const std::string name = "environment/observed/" + std::string(E::kName) + "/" + scalar +
+                             "/environments:" + std::to_string(environments);
     benchmark::RegisterBenchmark(name.c_str(), step_environments<E, true>, environments)->UseRealTime();
   }
 }
@@ -209,8 +235,10 @@ int main(int argc, char** argv) {
   prl::register_environment<prl::MountainCar>();
   prl::register_environment<prl::MountainCarContinuous>();
   prl::register_environment<prl::Pendulum>();
-  prl::register_observed<prl::CartPole<double>>();
-  prl::register_observed<prl::Pendulum<double>>();
+  prl::register_observed<prl::CartPole<double>>("double");
+  prl::register_observed<prl::Pendulum<double>>("double");
+  prl::register_observed<prl::CartPole<float>>("float");
+  prl::register_observed<prl::Pendulum<float>>("float");
   prl::register_segments<prl::CartPole<float>>();
   prl::register_segments<prl::Acrobot<float>>();
   prl::register_segments<prl::MountainCar<float>>();

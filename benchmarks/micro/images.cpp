@@ -6,6 +6,7 @@
 //   image/replay/add                   a transition with one new frame, into a full replay
 //   image/replay/sample/batch:32       a batch drawn and gathered
 #include <algorithm>
+#include <cmath>
 #include <cstring>
 #include <string>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "algorithms/replay/replay_buffer.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
+#include "core/learner.hpp"
 #include "core/policies/policy_kernel.hpp"
 
 namespace prl {
@@ -89,7 +91,9 @@ void gradient(benchmark::State& state, int rows, const NetworkSpec& spec) {
     network->backward(pass.parameters.data(), pass.heads.data(), pass.values.data(), sum.span());
   };
   run();
+  std::ranges::fill(sum.span(), 0.0F);
   while (state.KeepRunning()) run();
+  if (!std::isnormal(square_sum(sum.span()))) state.SkipWithError("the gradient is zero or not finite");
   set_rate(state, "images/s", static_cast<double>(state.iterations()) * rows);
   require(state, {.flops = rows * gradient_flops(pass.layout)});
 }

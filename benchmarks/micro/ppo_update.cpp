@@ -5,8 +5,10 @@
 //   ppo/update/PRESET/divided/threads:N     N learner threads on one shard, with the serial result; N doubles up to the cores
 //   ppo/update/PRESET/autograd/threads:1    LibTorch's autograd in place of them
 //
-// The time is that of a whole learning phase, advantages and shuffling included; updates/s counts gradient steps.
+// The time is that of a whole learning phase, advantages and shuffling included; updates/s counts gradient steps. A
+// row fails unless learning has moved a good part of the parameters, and has kept all of them finite.
 #include <algorithm>
+#include <cmath>
 #include <memory>
 #include <string>
 #include <variant>
@@ -23,6 +25,16 @@ namespace {
 
 constexpr std::uint64_t kSeed = 1;
 constexpr int kEnvironments = 16;
+
+bool has_learned(std::span<const float> before, std::span<const float> after) {
+  std::size_t moved = 0;
+  for (std::size_t i = 0; i < before.size(); ++i) {
+    if (!std::isfinite(after[i])) return false;
+    if (after[i] != before[i]) ++moved;
+  }
+  // The weights of a ReLU that is never active get no gradient.
+  return 2 * moved > before.size();
+}
 
 void update(benchmark::State& state, const std::string& preset, Backpropagation backpropagation,
             UpdateThreads sharing) {
@@ -48,6 +60,7 @@ void update(benchmark::State& state, const std::string& preset, Backpropagation 
     updates.run();
     benchmark::ClobberMemory();
   }
+  if (!has_learned(network.parameters.span(), parameters.span())) state.SkipWithError("the updates have not learned");
   set_rate(state, "updates/s", static_cast<double>(state.iterations()) * learner->updates_due());
   label_oversubscribed(state, threads);
   const int samples = std::get<PpoSetting>(network.preset.setting).epochs * network.preset.steps_per_round;

@@ -19,7 +19,10 @@ void register_step_cost_rounds() {
       const int ranks = collect == CollectMode::kMpi ? workers : 0;
       TrainOptions options = options_of(find_cell("a2c", {.collect = collect}), workers);
       options.step_cost = cost;
-      register_workers("a2c/step_cost/" + name_of(collect), workers, ranks, "/" + cost, rounds_of(options));
+      const auto time_row = [options](benchmark::State& state) {
+        time_rounds(state, configure(options), RoundCheck::kAgainstSerial);
+      };
+      register_workers("a2c/step_cost/" + name_of(collect), workers, ranks, "/" + cost, time_row);
     }
   }
 }

@@ -3,8 +3,9 @@
 //   team/rollouts/steps:T/serial|prl|onetbb     T steps in each of 16 environments of CartPole-v1, with a 64x64 policy
 //   team/update/PRESET/serial|prl|onetbb        one update of PPO on Pendulum-v1, whose loops the threads divide
 //
-// oneTBB gets a static partitioner, which gives a thread the same part of each loop, as the team does. Every row must
-// end with the bytes that one thread computes.
+// oneTBB gets a static partitioner, which gives a thread the same part of each loop, as the team does. Before each
+// rollout the calling thread writes the weights, and afterwards it reads the steps, as a learner does. Every row must
+// give the bytes that one thread computes.
 #include "parallel/transport/thread_team.hpp"
 
 #include <tbb/parallel_for.h>
@@ -18,6 +19,7 @@
 #include <string>
 #include <vector>
 
+#include "benchmarks/micro/support/checksum.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/learned_round.hpp"
 #include "parallel/transport/core_share.hpp"
@@ -73,6 +75,7 @@ class Rollouts {
   explicit Rollouts(int steps)
       : network_(make_preset_network("fast", "CartPole-v1", 1)),
         layout_{steps, network_.layout.spec.step_observation_size(), network_.layout.spec.step_action_size()},
+        weights_(network_.parameters.size()),
         blocks_(layout_.block_bytes() * kEnvironments) {
     const ActorFactory make_actor =
         network_.environment->actors({.layout = network_.layout, .seed = 1, .step_cost = {}});
@@ -82,10 +85,12 @@ class Rollouts {
   void once() {
     const SegmentView segment(layout_, blocks_.data(), 0, kEnvironments);
     const std::atomic<bool> never_stop{false};
+    std::ranges::copy(network_.parameters.span(), weights_.data());
     parallel_for(kThreads, [&](int part) {
       Actor& actor = *actors_[static_cast<std::size_t>(part)];
-      actor.collect(network_.parameters.data(), segment.part(part * kEach, kEach), never_stop);
+      actor.collect(weights_.data(), segment.part(part * kEach, kEach), never_stop);
     });
+    benchmark::DoNotOptimize(checksum(blocks_.span()));
   }
 
   std::span<const std::byte> result() const { return blocks_.span(); }
@@ -95,6 +100,7 @@ class Rollouts {
 
   PresetNetwork network_;
   SegmentLayout layout_;
+  AlignedBuffer<float> weights_;
   AlignedBuffer<std::byte> blocks_;
   std::vector<std::unique_ptr<Actor>> actors_;
 };
@@ -126,6 +132,7 @@ void time_subject(benchmark::State& state, const Setting& setting, Lender lend) 
   Subject serial(setting);
   serial.once();
   Subject subject(setting);
+  if (std::ranges::equal(subject.result(), serial.result())) state.SkipWithError("the serial code has changed nothing");
   lend([&] {
     subject.once();
     if (!std::ranges::equal(subject.result(), serial.result()))

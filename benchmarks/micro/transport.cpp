@@ -2,14 +2,17 @@
 //
 //   transport/round_trip/KIND/bytes:B    a message of B bytes and one of B bytes back; half the time is a latency
 //   transport/stream/KIND/bytes:B        64 messages of B bytes one way, then one byte back; bytes/s is the bandwidth
+//   transport/write_and_read/bytes:B     one thread writes B bytes and reads them, which every message above includes
 //
-// KIND: threads of a process or forked processes through shared memory, or MPI ranks of one host.
+// KIND: threads of a process or forked processes through shared memory, or MPI ranks of one host. The sender writes each
+// message anew, and the receiver reads all of it. A row fails if a message had other bytes than were sent.
 #include <algorithm>
 #include <optional>
 #include <span>
 #include <string>
 #include <thread>
 
+#include "benchmarks/micro/support/checksum.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
@@ -32,6 +35,27 @@ struct Pattern {
   std::size_t bytes() const { return message_bytes * static_cast<std::size_t>(messages) + answer_bytes; }
 };
 
+// A buffer for a series of messages, in which every byte of a message is that message's number, modulo 256.
+class Payload {
+ public:
+  explicit Payload(std::size_t size) : bytes_(size) {
+    std::ranges::fill(span(), std::byte{1});
+    checksum_of_ones_ = checksum(span());
+  }
+
+  std::span<std::byte> span() { return bytes_.span(); }
+  void write_next() { std::ranges::fill(span(), std::byte{++written_}); }
+  void read_next() { differences_ |= checksum(span()) ^ (++read_ * checksum_of_ones_); }
+  bool was_always_right() const { return differences_ == 0; }
+
+ private:
+  AlignedBuffer<std::byte> bytes_;
+  std::uint32_t checksum_of_ones_ = 0;
+  std::uint32_t differences_ = 0;
+  std::uint8_t written_ = 1;
+  std::uint8_t read_ = 1;
+};
+
 // One worker's half of the iterations; worker 0 sends the messages.
 class Partner {
  public:
@@ -42,20 +66,33 @@ class Partner {
     for (IterationCount i = 0; i < iterations; ++i) transport_.rank() == 0 ? call() : answer();
   }
 
+  void check(benchmark::State& state) const {
+    if (!answer_.was_always_right()) state.SkipWithError("a message had other bytes than were sent");
+  }
+
  private:
   void call() {
-    for (int m = 0; m < pattern_.messages; ++m) transport_.send(1, message_.span(), Purpose::kControl);
+    for (int m = 0; m < pattern_.messages; ++m) {
+      message_.write_next();
+      transport_.send(1, message_.span(), Purpose::kControl);
+    }
     transport_.receive(1, answer_.span(), Purpose::kControl);
+    answer_.read_next();
   }
   void answer() {
-    for (int m = 0; m < pattern_.messages; ++m) transport_.receive(0, message_.span(), Purpose::kControl);
+    for (int m = 0; m < pattern_.messages; ++m) {
+      transport_.receive(0, message_.span(), Purpose::kControl);
+      message_.read_next();
+    }
+    // A stale answer tells worker 0 that a message was wrong.
+    if (message_.was_always_right()) answer_.write_next();
     transport_.send(0, answer_.span(), Purpose::kControl);
   }
 
   Pattern pattern_;
   Transport& transport_;
-  AlignedBuffer<std::byte> message_;
-  AlignedBuffer<std::byte> answer_;
+  Payload message_;
+  Payload answer_;
 };
 
 // The other worker begins its answer when the last message has come.
@@ -69,6 +106,7 @@ void measure_first(benchmark::State& state, const Pattern& pattern, SharedMailbo
   SharedMemoryTransport transport(mailboxes, 0);
   Partner partner(pattern, transport);
   while (state.KeepRunning()) partner.run(1);
+  partner.check(state);
   count_bytes(state, pattern);
   label_oversubscribed(state, 2);
 }
@@ -96,8 +134,19 @@ void between_ranks(benchmark::State& state, const Pattern& pattern, IterationCou
   MpiTransport transport(session);
   Partner partner(pattern, transport);
   measure_ranks(state, session, batch, [&](IterationCount iterations) { partner.run(iterations); });
+  partner.check(state);
   count_bytes(state, pattern);
   label_oversubscribed(state, session.size());
+}
+
+void write_and_read(benchmark::State& state, std::size_t bytes) {
+  Payload payload(bytes);
+  while (state.KeepRunning()) {
+    payload.write_next();
+    payload.read_next();
+  }
+  if (!payload.was_always_right()) state.SkipWithError("other bytes were read than written");
+  set_rate(state, "bytes/s", static_cast<double>(state.iterations()) * static_cast<double>(bytes));
 }
 
 void register_pattern(const std::string& name, const Pattern& pattern, std::optional<MpiSession>& session) {
@@ -121,6 +170,8 @@ int main(int argc, char** argv) {
   constexpr std::size_t kLargest = std::size_t{4} << 20;
   for (std::size_t bytes = 1; bytes <= kLargest; bytes *= 16) {
     prl::register_pattern("transport/round_trip", {bytes, 1, bytes}, session);
+    prl::register_local("transport/write_and_read/bytes:" + std::to_string(bytes),
+                        [bytes](benchmark::State& state) { prl::write_and_read(state, bytes); });
   }
   for (std::size_t bytes = 1024; bytes <= kLargest; bytes *= 16) {
     prl::register_pattern("transport/stream", {bytes, 64, 1}, session);

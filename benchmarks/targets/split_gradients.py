@@ -31,7 +31,7 @@ def rows(setting: Setting) -> list[Row]:
         prl_row("threads", setting, f"{common} --collect serial --learner-threads {WORKERS} --shards 1"),
         prl_row("shards", setting, f"{split} --collect threads"),
         prl_row("mpi", setting, f"{split} --collect mpi"),
-        benchmark_row("all-reduce", setting, "agreement", f"agreement/all_reduce/mpi_library/members:{WORKERS}"),
+        benchmark_row("all-reduce", setting, "limits/message_passing", f"limit/mpi/all_reduce/bytes:540000/ranks:{WORKERS}"),
     ]
 
 

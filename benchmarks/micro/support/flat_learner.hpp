@@ -17,7 +17,7 @@ enum class Application {
   kCopy,  // the sum becomes the parameters, so that an update is an all-reduce and nothing else
 };
 
-class FlatLearner final : public Learner {
+class FlatLearner : public Learner {
  public:
   FlatLearner(LearnerStorage storage, Application application, int updates)
       : storage_(std::move(storage)), updates_(updates) {

@@ -70,6 +70,16 @@ TimedWindow run_rounds(const RunConfiguration& configuration, RoundRunner& round
   return window;
 }
 
+void check_against_serial(RunConfiguration configuration, const NetworkLayout& layout, std::span<const float> result) {
+  set_mode({}, 1, configuration);
+  configuration.step_cost = {};
+  run_cell(configuration, layout, environment_of(configuration), [&](RoundRunner& rounds) {
+    if (std::ranges::equal(rounds.parameters(), result)) throw std::runtime_error("the rounds have learned nothing");
+    for (long round = 0; round < configuration.warmup_rounds + configuration.rounds; ++round) run_round(rounds);
+    if (!std::ranges::equal(rounds.parameters(), result)) throw std::runtime_error("it differs from the serial result");
+  });
+}
+
 void set_share_counters(benchmark::State& state, const TimeShares& shares) {
   state.counters["share_work"] = shares.work;
   state.counters["share_serial"] = shares.serial;
@@ -143,7 +153,7 @@ bool time_iterations(benchmark::State& state, bool mpi, const std::function<void
   return true;
 }
 
-bool time_rounds(benchmark::State& state, RunConfiguration configuration) {
+bool time_rounds(benchmark::State& state, RunConfiguration configuration, RoundCheck check) {
   const auto iterations = static_cast<long>(state.max_iterations);
   configuration.rounds = iterations * rounds_of_an_iteration(configuration, iterations);
   // These modes get an extra, untimed last round: nothing is collected during it, or all models are averaged after it.
@@ -154,9 +164,13 @@ bool time_rounds(benchmark::State& state, RunConfiguration configuration) {
   return time_iterations(state, configuration.collect == CollectMode::kMpi, [&](RoundMeasurements& measurements) {
     TimedWindow window;
     begin_accounting(configuration);
-    run_cell(configuration, layout, environment_of(configuration),
-             [&](RoundRunner& rounds) { window = run_rounds(configuration, rounds, measurements); });
+    std::vector<float> result;  // stays empty on ranks that serve
+    run_cell(configuration, layout, environment_of(configuration), [&](RoundRunner& rounds) {
+      window = run_rounds(configuration, rounds, measurements);
+      if (check == RoundCheck::kAgainstSerial) result.assign(rounds.parameters().begin(), rounds.parameters().end());
+    });
     if (const auto accounting = finish_accounting(configuration, window)) measurements.shares = accounting->shares;
+    if (!result.empty()) check_against_serial(configuration, layout, result);
   });
 }
 

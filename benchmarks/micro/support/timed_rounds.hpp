@@ -1,6 +1,7 @@
 // Rows of whole training rounds, in any algorithm and parallel mode.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <set>
 #include <string>
@@ -21,8 +22,12 @@ void set_mode(const ParallelMode& mode, int workers, RunConfiguration& configura
 // Returns false if the row was skipped.
 bool time_iterations(benchmark::State& state, bool mpi, const std::function<void(RoundMeasurements&)>& run);
 
+// kAgainstSerial repeats the rounds in the serial mode, untimed and without step costs, and fails the row unless both
+// runs end with the same parameters. It suits synchronous rollout workers.
+enum class RoundCheck : std::uint8_t { kNone, kAgainstSerial };
+
 // Times the configuration's rounds after its warm-up rounds. Returns false if the row was skipped.
-bool time_rounds(benchmark::State& state, RunConfiguration configuration);
+bool time_rounds(benchmark::State& state, RunConfiguration configuration, RoundCheck check = RoundCheck::kNone);
 
 // Registers the row STEM/workers:W[/ranks:N]SUFFIX. `ranks` is 0 without MPI.
 void register_workers(const std::string& stem, int workers, int ranks, const std::string& suffix,
