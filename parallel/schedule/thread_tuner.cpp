@@ -27,6 +27,16 @@ constexpr double kToleratedLostShare = 0.1;
 constexpr double kLeastBusyShare = 0.8;
 // A serial round may take as long as a round of all threads together, so the run must be this many times as old.
 constexpr double kAgePerSerialRound = 100.0;
+// The work has changed if a phase's time changes by this factor, which is more than a core's slow spell causes, and by
+// this share of the round.
+constexpr double kLeastFactorOfChange = 2.0;
+constexpr double kLeastShareOfChange = 0.2;
+// Other threads explain a factor as large as their ratio, times this allowance for noise.
+constexpr double kAllowanceForNoise = 1.25;
+// Fewer threads are tried within so many rounds of a change. Uneven rounds would otherwise cause one trial after another.
+constexpr double kPauseRoundsAfterChange = 100.0;
+// Two threads took as long as one for A2C's update of this length, and longer for shorter ones.
+constexpr double kShortestDividedSeconds = 120e-6;
 
 constexpr std::array kPhases = {&ThreadCounts::collecting, &ThreadCounts::learning};
 
@@ -45,6 +55,14 @@ ThreadCounts only_phase(std::size_t phase, ThreadCounts threads) {
   return threads;
 }
 
+bool has_more_threads(ThreadCounts threads, ThreadCounts other) {
+  return threads.collecting + threads.learning > other.collecting + other.learning;
+}
+
+bool exceeds(ThreadCounts threads, ThreadCounts most) {
+  return threads.collecting > most.collecting || threads.learning > most.learning;
+}
+
 }  // namespace
 
 ThreadTuner::ThreadTuner(std::vector<int> collecting, std::vector<int> learning, std::optional<int> cores)
@@ -54,7 +72,9 @@ ThreadTuner::ThreadTuner(std::vector<int> collecting, std::vector<int> learning,
       chosen_(within_limit(limit())),
       running_(chosen_) {}
 
-ThreadCounts ThreadTuner::limit() const { return {steps_block_ ? counts_[0].back() : free_cores_, free_cores_}; }
+ThreadCounts ThreadTuner::limit() const {
+  return {steps_block_ ? counts_[0].back() : free_cores_, learns_briefly_ ? 1 : free_cores_};
+}
 
 ThreadCounts ThreadTuner::within_limit(ThreadCounts threads) const {
   return {count_at_most(counts_[0], std::min(threads.collecting, limit().collecting)),
@@ -65,6 +85,8 @@ void ThreadTuner::run_with(ThreadCounts threads) {
   running_ = threads;
   window_ = {};
   since_change_ = {};
+  suspects_change_ = false;
+  unjudged_.reset();
 }
 
 void ThreadTuner::add_round(double seconds, long steps, std::optional<double> learning_seconds) {
@@ -84,9 +106,60 @@ void ThreadTuner::add_round(double seconds, long steps, std::optional<double> le
   if (window_.seconds() < kWindowSeconds) return;
 
   const Window window = std::exchange(window_, {});
-  if (running_ != chosen_) return end_trial(window);
+  if (running_ != chosen_) return end_trial({running_, window, since_change_});
+  add_window_of_choice(window);
+}
+
+// Whether a window with these threads differs from one of the choice by more than the threads can explain.
+bool ThreadTuner::shows_other_work(const Window& window, ThreadCounts threads, const Window& of_choice) const {
+  const double least_difference = kLeastShareOfChange * std::min(window.step_seconds(), of_choice.step_seconds());
+  for (std::size_t phase = 0; phase < kPhases.size(); ++phase) {
+    const auto [fewer, more] = std::minmax(threads.*kPhases[phase], chosen_.*kPhases[phase]);
+    const double factor = std::max(kLeastFactorOfChange, kAllowanceForNoise * more / fewer);
+    const double now = window.phase_seconds[phase] / window.steps;
+    const double before = of_choice.phase_seconds[phase] / of_choice.steps;
+    const auto [shorter, longer] = std::minmax(now, before);
+    if (longer > factor * shorter && longer - shorter > least_difference) return true;
+  }
+  return false;
+}
+
+bool ThreadTuner::shows_change(const Window& window) const {
+  if (first_window_.rounds == 0) return false;
+  // Longer rounds may gain from more threads, even if each step takes as long as before.
+  if (window.round_steps() > kLeastFactorOfChange * first_window_.round_steps()) return true;
+  return shows_other_work(window, chosen_, first_window_) || shows_other_work(window, chosen_, usual_window());
+}
+
+void ThreadTuner::forget_former_work(const Window& window) {
+  const double latest = age_seconds_ + kPauseRoundsAfterChange * window.round_seconds();
+  if (unjudged_) next_trial_[unjudged_->threads] = latest;
+  for (auto& [threads, age] : next_trial_) age = exceeds(threads, chosen_) ? 0.0 : std::min(age, latest);
+  chosen_at_seconds_ = age_seconds_;
+  unjudged_.reset();
+  first_window_ = {};
+  last_windows_ = {};
+}
+
+void ThreadTuner::add_window_of_choice(const Window& window) {
+  const bool differs = shows_change(window);
+  // A single window may have been disturbed, or may hold rounds of both kinds.
+  suspects_change_ = differs && !suspects_change_;
+  if (suspects_change_) return;
+  if (differs) forget_former_work(window);
+  if (const std::optional<Trial> trial = std::exchange(unjudged_, {})) {
+    judge(*trial);
+    if (chosen_ == trial->threads) return;
+  }
   last_windows_ = {last_windows_[1], window};
-  if (last_windows_[0].rounds > 0) begin_due_trial();
+  const bool is_first = first_window_.rounds == 0;
+  if (is_first) first_window_ = window;
+  // The usual window may lie between two rounds that learn.
+  const double learning = std::max(usual_window().round_learning_seconds(), since_change_.round_learning_seconds());
+  // Only a first window can take threads from the learner, so that it keeps those that it wins back in a trial.
+  learns_briefly_ = knows_phases_ && learning < kShortestDividedSeconds && (is_first || learns_briefly_);
+  keep_to_limit();
+  if (running_ == chosen_ && last_windows_[0].rounds > 0) begin_due_trial();
 }
 
 // A disturbance only ever adds time, so the faster window describes the choice.
@@ -129,57 +202,69 @@ double ThreadTuner::pause_after_loss(double lost_seconds, bool may_recover) cons
 }
 
 // The seconds by which the trial's phase was slower than the choice's in each step, or 0 if it had the same threads.
-double ThreadTuner::excess_of_step(std::size_t phase, const Window& trial) const {
-  if (running_.*kPhases[phase] == chosen_.*kPhases[phase]) return 0.0;
+double ThreadTuner::excess_of_step(std::size_t phase, const Trial& trial) const {
+  if (trial.threads.*kPhases[phase] == chosen_.*kPhases[phase]) return 0.0;
   const Window& usual = usual_window();
-  return trial.phase_seconds[phase] / trial.steps - usual.phase_seconds[phase] / usual.steps;
+  return trial.timed.phase_seconds[phase] / trial.timed.steps - usual.phase_seconds[phase] / usual.steps;
 }
 
 // Returns the phase's count for the trial that follows this one. A faster phase moves on by `places`.
-int ThreadTuner::judge_phase(std::size_t phase, const Window& trial, int places) {
+int ThreadTuner::judge_phase(std::size_t phase, const Trial& trial, int places) {
   const int former = chosen_.*kPhases[phase];
-  const int tried = running_.*kPhases[phase];
+  const int tried = trial.threads.*kPhases[phase];
   if (tried == former) return former;
   const double excess_seconds = excess_of_step(phase, trial);
   if (excess_seconds < 0.0) return count_beside(counts_[phase], tried, tried > former ? places : -places);
   // The count has lost in its own phase, so it needs no further trial with the other phase's former count.
-  const bool changed_both = only_phase(1 - phase, running_) != only_phase(1 - phase, chosen_);
+  const bool changed_both = only_phase(1 - phase, trial.threads) != only_phase(1 - phase, chosen_);
   if (knows_phases_ && changed_both) {
-    const double pause = pause_after_loss(excess_seconds * since_change_.steps, tried > former);
-    next_trial_[only_phase(phase, running_)] = age_seconds_ + pause;
+    const double pause = pause_after_loss(excess_seconds * trial.whole.steps, tried > former);
+    next_trial_[only_phase(phase, trial.threads)] = age_seconds_ + pause;
   }
   return former;
 }
 
-void ThreadTuner::end_trial(const Window& trial) {
-  const Window usual = usual_window();
-  const double speedup = usual.step_seconds() / trial.step_seconds();
-  const bool has_more = running_.collecting + running_.learning > chosen_.collecting + chosen_.learning;
+bool ThreadTuner::wins(const Trial& trial) const {
+  const double speedup = usual_window().step_seconds() / trial.timed.step_seconds();
+  if (has_more_threads(trial.threads, chosen_)) return speedup >= kLeastGainOfMore;
   // Threads that were slower in their own phase must not win by the other phase's noise.
   const bool gains_directly = excess_of_step(0, trial) + excess_of_step(1, trial) <= 0.0;
-  const double least_gain_of_fewer = gains_directly ? kLeastGainOfFewer : kClearGain;
-  const bool wins = speedup >= (has_more ? kLeastGainOfMore : least_gain_of_fewer);
+  return speedup >= (gains_directly ? kLeastGainOfFewer : kClearGain);
+}
+
+void ThreadTuner::end_trial(const Trial& trial) {
+  if (wins(trial) && !shows_other_work(trial.timed, trial.threads, usual_window())) return judge(trial);
+  run_with(chosen_);
+  unjudged_ = trial;
+}
+
+void ThreadTuner::judge(const Trial& trial) {
+  const Window usual = usual_window();
+  const double speedup = usual.step_seconds() / trial.timed.step_seconds();
+  const bool has_more = has_more_threads(trial.threads, chosen_);
+  const bool has_won = wins(trial);
   const int places_after_win = speedup >= kClearGain ? 2 : 1;
-  const int places = wins ? places_after_win : 0;
+  const int places = has_won ? places_after_win : 0;
   const ThreadCounts next{judge_phase(0, trial, places), judge_phase(1, trial, places)};
-  if (wins) {
+  if (has_won) {
     // The former choice gets a trial of its own, in case it has lost by chance. That comes soon if it is cheap.
-    const double gained_seconds = (speedup - 1) * trial.round_seconds();
-    double pause = std::max(4 * since_change_.seconds(), kPausePerLostSecondOfMore * gained_seconds);
+    const double gained_seconds = (speedup - 1) * trial.timed.round_seconds();
+    double pause = std::max(4 * trial.whole.seconds(), kPausePerLostSecondOfMore * gained_seconds);
     // The first choice may have been timed only within one slow spell, which also exaggerates the gain.
     const bool is_doubtful = chosen_at_seconds_ == 0.0 && age_seconds_ < kLongestSpellSeconds;
-    if (is_doubtful && !has_more) pause = 2 * since_change_.seconds();
+    if (is_doubtful && !has_more) pause = 2 * trial.whole.seconds();
     next_trial_[chosen_] = age_seconds_ + pause;
     // Each further gain of fewer threads also adds to what a trial of the most threads would lose.
     const ThreadCounts most = within_limit(limit());
     if (!has_more && most != chosen_) next_trial_[most] += kPausePerLostSecond * gained_seconds;
-    chosen_ = running_;
+    chosen_ = trial.threads;
     chosen_at_seconds_ = age_seconds_;
-    last_windows_ = {Window{}, trial};
+    first_window_ = trial.timed;
+    last_windows_ = {Window{}, trial.timed};
+    if (running_ != chosen_) run_with(chosen_);
   } else {
-    const double lost_seconds = since_change_.seconds() - usual.step_seconds() * since_change_.steps;
-    next_trial_[running_] = age_seconds_ + pause_after_loss(lost_seconds, has_more && speedup > kHopelessSpeedup);
-    run_with(chosen_);
+    const double lost_seconds = trial.whole.seconds() - usual.step_seconds() * trial.whole.steps;
+    next_trial_[trial.threads] = age_seconds_ + pause_after_loss(lost_seconds, has_more && speedup > kHopelessSpeedup);
   }
   begin_trial_if_due(next);
 }
@@ -200,23 +285,23 @@ void ThreadTuner::add_contention(const Contention& interval, int cpus) {
 
 void ThreadTuner::set_steps_block(bool block) {
   if (std::exchange(steps_block_, block) == block) return;
-  if (age_seconds_ == 0.0) {
+  if (block && last_windows_[1].rounds == 0) {
     chosen_ = within_limit(limit());
     run_with(chosen_);
   }
   keep_to_limit();
   // More threads may gain so much that their trial does not wait for a second window.
-  if (block && last_windows_[1].rounds > 0) begin_trial_if_due(limit());
+  if (block) begin_trial_if_due(limit());
 }
 
 void ThreadTuner::keep_to_limit() {
-  const auto exceeds = [most = limit()](ThreadCounts threads) {
-    return threads.collecting > most.collecting || threads.learning > most.learning;
-  };
+  const ThreadCounts most = limit();
   // The candidates beyond the limit are tried as soon as it rises.
-  std::erase_if(next_trial_, [&](const auto& trial) { return exceeds(trial.first); });
-  if (!exceeds(chosen_) && !exceeds(running_)) return;
+  std::erase_if(next_trial_, [&](const auto& trial) { return exceeds(trial.first, most); });
+  if (unjudged_ && exceeds(unjudged_->threads, most)) unjudged_.reset();
+  if (!exceeds(chosen_, most) && !exceeds(running_, most)) return;
   chosen_ = within_limit(chosen_);
+  first_window_ = {};
   last_windows_ = {};
   run_with(chosen_);
 }

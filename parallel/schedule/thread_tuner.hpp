@@ -7,6 +7,10 @@
 // A trial costs at least a round, so long rounds allow only a few. Each trial therefore leads to the next one by its
 // phases: a phase that became faster moves further, and one that became slower goes back.
 //
+// The work itself may change, as when SAC begins to learn or episodes grow. The tuner then forgets its windows and
+// shortens its pauses. A trial that loses, or wins by more than its threads can explain, may have met such a change. It
+// is therefore judged only once the choice's next window has shown the same work as before.
+//
 // Timing alone would never leave a core to another program, since more threads win a larger share of a busy machine.
 // So the threads are also limited to the cores that others leave free. Rollout threads whose steps block are exempt.
 #pragma once
@@ -38,7 +42,7 @@ class ThreadTuner {
   void add_contention(const Contention& interval, int cpus);
 
   // Says whether the rollout threads sleep in their steps, and so may be more than the cores. If that is known
-  // before the first round, the run starts with the most.
+  // before the choice has been timed, the most become the choice.
   void set_steps_block(bool block);
 
  private:
@@ -51,18 +55,32 @@ class ThreadTuner {
     double seconds() const { return phase_seconds[0] + phase_seconds[1]; }
     double step_seconds() const { return seconds() / steps; }
     double round_seconds() const { return seconds() / static_cast<double>(rounds); }
+    double round_learning_seconds() const { return phase_seconds[1] / static_cast<double>(rounds); }
+    double round_steps() const { return steps / static_cast<double>(rounds); }
+  };
+
+  struct Trial {
+    ThreadCounts threads;
+    Window timed;
+    Window whole;  // It includes the untimed round after the change of threads.
   };
 
   ThreadCounts limit() const;
   ThreadCounts within_limit(ThreadCounts threads) const;
   void keep_to_limit();
   const Window& usual_window() const;
+  bool shows_other_work(const Window& window, ThreadCounts threads, const Window& of_choice) const;
+  bool shows_change(const Window& window) const;
+  void forget_former_work(const Window& window);
+  void add_window_of_choice(const Window& window);
   double pause_after_loss(double lost_seconds, bool may_recover) const;
   bool begin_trial_if_due(ThreadCounts wanted);
   void begin_due_trial();
-  double excess_of_step(std::size_t phase, const Window& trial) const;
-  int judge_phase(std::size_t phase, const Window& trial, int places);
-  void end_trial(const Window& trial);
+  double excess_of_step(std::size_t phase, const Trial& trial) const;
+  int judge_phase(std::size_t phase, const Trial& trial, int places);
+  bool wins(const Trial& trial) const;
+  void judge(const Trial& trial);
+  void end_trial(const Trial& trial);
   void run_with(ThreadCounts threads);
 
   std::array<std::vector<int>, 2> counts_;  // by phase
@@ -70,13 +88,17 @@ class ThreadTuner {
   int free_cores_;
   bool steps_block_ = false;
   bool knows_phases_ = false;
+  bool learns_briefly_ = false;   // Learning is too short to gain from several threads.
+  bool suspects_change_ = false;  // The choice's latest window showed other work.
   ThreadCounts chosen_;
   ThreadCounts running_;  // It differs from chosen_ during a trial.
   double age_seconds_ = 0.0;
-  double chosen_at_seconds_ = 0.0;  // the age at which a trial last won, or cores became free
+  double chosen_at_seconds_ = 0.0;  // the age at which a trial last won, the work changed, or cores became free
   Window window_;
   Window since_change_;
   std::array<Window, 2> last_windows_{};  // the choice's last two, which are empty at first
+  Window first_window_;                   // the choice's first with the present work, which shows a gradual change
+  std::optional<Trial> unjudged_;         // It waits for the choice's next window.
   // The age from which each candidate may be tried again. A count of 0 stands for any count in that phase.
   std::map<ThreadCounts, double> next_trial_;
 };

@@ -268,3 +268,160 @@ TEST_CASE("a run whose steps are known to block starts with the most rollout thr
   CHECK(tuner.threads() == ThreadCounts{64, 2});
   CHECK(share_of_best(tuner, Training{4.0, 0.05}, {64, 2}, 50, 1) > 0.93);
 }
+
+namespace {
+
+// A round's work on one thread. Each further thread of a phase adds `per_thread` to that phase.
+struct Work {
+  double collecting = 0.0;
+  double learning = 0.0;
+  double per_thread = 0.0;
+  long steps = 512;
+
+  double seconds_of(double serial, int threads) const { return serial / threads + per_thread * (threads - 1); }
+  double seconds(ThreadCounts threads) const {
+    return seconds_of(collecting, threads.collecting) + seconds_of(learning, threads.learning);
+  }
+};
+
+struct Outcome {
+  double share_of_best = 0.0;         // the speed over that of the best numbers for each round
+  double share_of_one_learner = 0.0;  // of the rounds
+};
+
+// Runs rounds whose work depends on their number. The tuner sees times with noise.
+Outcome run_script(ThreadTuner& tuner, int cores, int rounds, const std::function<Work(int)>& work_of) {
+  std::mt19937 generator(static_cast<unsigned>(rounds));
+  std::uniform_real_distribution<double> noise(0.95, 1.05);
+  const std::vector<int> counts = ladder(cores);
+  double elapsed = 0.0;
+  double with_best = 0.0;
+  double with_one_learner = 0.0;
+  for (int round = 0; round < rounds; ++round) {
+    const Work work = work_of(round);
+    for (const double serial : {work.collecting, work.learning}) {
+      double best = serial;
+      for (const int count : counts) best = std::min(best, work.seconds_of(serial, count));
+      with_best += best;
+    }
+    const ThreadCounts threads = tuner.threads();
+    const double collecting = work.seconds_of(work.collecting, threads.collecting);
+    const double learning = work.seconds_of(work.learning, threads.learning);
+    const double seen_learning = learning * noise(generator);
+    tuner.add_round(collecting * noise(generator) + seen_learning, work.steps, seen_learning);
+    elapsed += collecting + learning;
+    with_one_learner += threads.learning == 1 ? 1.0 : 0.0;
+  }
+  return {with_best / elapsed, with_one_learner / rounds};
+}
+
+Outcome run_script(ThreadTuner& tuner, int cores, int rounds, const Work& work) {
+  return run_script(tuner, cores, rounds, [&](int /*round*/) { return work; });
+}
+
+// The worst share of the best speed after a jump. The jump comes at many times, so it meets every part of a trial.
+double worst_share_after_jump(const Work& before, const Work& after, int cores, int rounds_after) {
+  const auto rounds_of_window = static_cast<int>(0.04 / before.seconds({1, 1})) + 1;
+  double worst = 1.0;
+  for (int rounds = 1; rounds < 40 * rounds_of_window; rounds += rounds_of_window / 8 + 1) {
+    ThreadTuner tuner(ladder(cores), ladder(cores));
+    run_script(tuner, cores, rounds, before);
+    worst = std::min(worst, run_script(tuner, cores, rounds_after, after).share_of_best);
+  }
+  return worst;
+}
+
+}  // namespace
+
+TEST_CASE("the tuner takes more threads soon after the work jumps, whenever that happens") {
+  for (const int cores : {2, 8}) {
+    CAPTURE(cores);
+    // SAC begins to learn.
+    CHECK(worst_share_after_jump({0.001, 0.0, 1e-4}, {0.001, 0.016, 1e-4}, cores, 2000) > 0.93);
+    CHECK(worst_share_after_jump({0.001, 0.001, 0.001}, {0.02, 0.02, 0.001}, cores, 2000) > 0.93);
+  }
+}
+
+TEST_CASE("a trial neither wins nor loses because the work changed when it began") {
+  const auto share_after = [](const Work& before, ThreadCounts best_before, const Work& after) {
+    ThreadTuner tuner({1, 2}, {1, 2});
+    run_script(tuner, 2, 1000, before);
+    while (tuner.threads() != best_before) run_script(tuner, 2, 1, before);
+    while (tuner.threads() == best_before) run_script(tuner, 2, 1, before);
+    return run_script(tuner, 2, 1000, after).share_of_best;
+  };
+  CHECK(share_after({0.2, 0.2, 1e-4}, {2, 2}, {0.01, 0.01, 1e-4}) > 0.93);
+  CHECK(share_after({0.001, 0.001, 0.001}, {1, 1}, {0.02, 0.02, 0.001}) > 0.93);
+}
+
+TEST_CASE("the tuner gives up threads soon after the work has become too small for them") {
+  for (const int cores : {2, 8}) {
+    CAPTURE(cores);
+    CHECK(worst_share_after_jump({0.2, 0.2, 0.002}, {0.001, 0.001, 0.002}, cores, 10'000) > 0.85);
+  }
+}
+
+TEST_CASE("the tuner follows episodes that grow or shrink gradually") {
+  constexpr int kRounds = 3000;
+  // The rounds' steps change by a factor of 100, and each step's work stays the same.
+  const auto growing = [](int round) {
+    const double size = std::pow(100.0, static_cast<double>(round) / kRounds);
+    return Work{2e-4 * size, 2e-4 * size, 5e-4, std::lround(100 * size)};
+  };
+  const auto shrinking = [&](int round) { return growing(kRounds - round); };
+  for (const int cores : {2, 8}) {
+    CAPTURE(cores);
+    const double least_share = cores == 2 ? 0.97 : 0.9;
+    ThreadTuner first(ladder(cores), ladder(cores));
+    CHECK(run_script(first, cores, kRounds, growing).share_of_best > least_share);
+    ThreadTuner second(ladder(cores), ladder(cores));
+    CHECK(run_script(second, cores, kRounds, shrinking).share_of_best > least_share);
+  }
+}
+
+TEST_CASE("uneven rounds and stalls cause few trials") {
+  for (const int cores : {2, 8}) {
+    CAPTURE(cores);
+    std::mt19937 generator(1);
+    const auto uneven = [&](int /*round*/) {
+      const auto steps = static_cast<long>(100 + generator() % 900);
+      return Work{5e-4 * static_cast<double>(steps), 5e-4 * static_cast<double>(steps), 1e-4, steps};
+    };
+    ThreadTuner first(ladder(cores), ladder(cores));
+    CHECK(run_script(first, cores, 1000, uneven).share_of_best > 0.96);
+    const auto stalling = [&](int /*round*/) { return Work{generator() % 20 == 0 ? 2.0 : 0.4, 0.4, 1e-4}; };
+    ThreadTuner second(ladder(cores), ladder(cores));
+    CHECK(run_script(second, cores, 1000, stalling).share_of_best > 0.96);
+  }
+}
+
+TEST_CASE("an update that is too short to gain is not divided, until it grows") {
+  ThreadTuner tuner({1, 2}, {1, 2});
+  // As in A2C, a second thread lengthens the update by less than a trial could show.
+  CHECK(run_script(tuner, 2, 2000, Work{0.002, 7e-5, 4.5e-5}).share_of_one_learner > 0.95);
+  CHECK(run_script(tuner, 2, 2000, Work{0.002, 0.002, 4.5e-5}).share_of_one_learner < 0.1);
+}
+
+TEST_CASE("an update that is short only because it is divided keeps its threads") {
+  ThreadTuner tuner({1}, ladder(8));
+  run_script(tuner, 8, 20'000, Work{1e-5, 6e-4, 1e-6});
+  CHECK(run_script(tuner, 8, 100'000, Work{1e-5, 6e-4, 1e-6}).share_of_best > 0.9);
+}
+
+TEST_CASE("a long update in every few rounds does not count as a short one") {
+  ThreadTuner tuner({1}, {1, 2});
+  bool has_divided_update = false;
+  run_script(tuner, 2, 400, [&](int round) {
+    const bool learns = round % 5 == 4;
+    has_divided_update = has_divided_update || (learns && tuner.threads().learning == 2);
+    return Work{0.05, learns ? 0.1 : 0.0};
+  });
+  CHECK(has_divided_update);
+}
+
+TEST_CASE("a short update does not delay the threads of steps that block") {
+  ThreadTuner tuner({1, 2, 8}, {1, 2}, 2);
+  tuner.add_round(0.2, 64, 5e-5);
+  tuner.set_steps_block(true);
+  CHECK(tuner.threads() == ThreadCounts{8, 1});
+}
