@@ -67,8 +67,8 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
     StepTimer timer;
     entry = open_environment(name, given);
     const bool shares = given.evaluation_instances != 1 && given.evaluation_envs != 1 && options.episodes > 1;
-    // An evaluation may well be rendered.
-    const ReplayFindings replayed = check_replay(timer.release(), *entry, given, shares);
+    const ReplayFindings replayed = check_replay(timer.release(), *entry, given, shares ? "--evaluation-instances 1" : "");
+    // Rendering gets no warning here, since people watch their evaluations.
     if (!replayed.failure.empty()) print_warning(replayed.failure);
     if (given.evaluation_instances > 0) entry->set_evaluation_batch(given.evaluation_instances);
     // One interpreter of the training has held that many instances, so this machine is likely to allow them.

@@ -98,9 +98,9 @@ Json distribution(std::vector<double> seconds) {
 int run_profile(const TrainOptions& options) {
   StepTimer timer;
   RunConfiguration c = configure(options);
-  // The advice that follows a serial profile tries more environments in one process, even if this run has one.
-  const bool shares = c.workers == 1 || shares_interpreters(c);
-  const ReplayFindings replayed = check_replay(timer.release(), environment_of(c), c.environment_options, shares);
+  // The advice that follows a profile tries several environments in one process, even if this run has only one.
+  const std::string separating = c.environments == 1 ? "as many --workers as --envs" : options_that_separate(c);
+  const ReplayFindings replayed = check_replay(timer.release(), environment_of(c), c.environment_options, separating);
   replayed.add_warnings_to(c.warnings);
   const NetworkLayout layout(c.network);
   const EnvironmentEntry& environment = environment_of(c);

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 #include <sstream>
 
 #include "core/process/interval_clock.hpp"
@@ -40,46 +39,49 @@ Answer ask(PythonHost& host, const std::string& request, double seconds, const s
   return answer;
 }
 
-std::string warning_of(const std::string& verdict) {
-  const std::map<std::string, std::string> warnings = {
-      {"unrepeatable",
-       "reset() ignores its seed, or something else is random: one seed with the same actions gave different episodes. "
-       "Instances may then play the same episodes, which makes evaluations wrong, or a run may not repeat. Call "
-       "super().reset(seed=seed), draw all that varies from self.np_random, and keep nothing of earlier episodes"},
-      {"same-for-all-seeds",
-       "reset() ignores its seed: two seeds gave the same series of episodes. Instances then play the same episodes, "
-       "and evaluations repeat the first one. Call super().reset(seed=seed), and choose each episode with "
-       "self.np_random"},
-      {"disturbed",
-       "instances of the environment disturb each other: an episode changed, failed or hung when a second instance "
-       "stepped in the same process, so learning and returns may be wrong. Give each instance a simulator of its own, "
-       "or a process of its own with as many --workers as --envs (in prl evaluate, --evaluation-instances 1). If the "
-       "simulator is a server or a file, choose it by a parameter worker_index"}};
-  return warnings.contains(verdict) ? warnings.at(verdict) : "";
+std::string warning_of(const std::string& verdict, const std::string& separating) {
+  if (verdict == "unrepeatable") {
+    return "reset() ignores its seed, or something else is random: one seed with the same actions gave different "
+           "episodes. Instances may then play the same episodes, which makes evaluations wrong, or a run may not "
+           "repeat. Call super().reset(seed=seed), draw all that varies from self.np_random, and keep nothing of "
+           "earlier episodes";
+  }
+  if (verdict == "same-for-all-seeds") {
+    return "reset() ignores its seed: two seeds gave the same series of episodes. Instances then play the same "
+           "episodes, and evaluations repeat the first one. Call super().reset(seed=seed), and choose each episode "
+           "with self.np_random";
+  }
+  if (verdict != "disturbed") return "";
+  return fmt::format(
+      "instances of the environment disturb each other: an episode changed, failed or hung when a second instance "
+      "stepped in the same process, so learning and returns may be wrong. Give each instance a worker of its own with "
+      "{}, or a simulator of its own. If the simulator is a server or a file, choose it by a parameter worker_index",
+      separating);
 }
 
 }  // namespace
 
-bool shares_interpreters(const RunConfiguration& c) {
+std::string options_that_separate(const RunConfiguration& c) {
   RunConfiguration as_in_training = c;
   as_in_training.environment_options.evaluation_instances = 0;
-  return evaluation_instances(as_in_training) > 1 || evaluation_instances(c) > 1;
+  if (evaluation_instances(as_in_training) > 1) return fmt::format("--workers {}", c.environments);
+  return evaluation_instances(c) > 1 ? "--evaluation-instances 1" : "";
 }
 
 ReplayFindings check_replay(const std::shared_ptr<PythonHost>& describing, const EnvironmentEntry& environment,
-                            const EnvironmentOptions& options, bool beside_another) {
+                            const EnvironmentOptions& options, const std::string& separating) {
   const bool is_python = is_python_environment(environment.info().name);
   if (describing == nullptr || !is_python || !options.replay_check) return {};
   const double begin = monotonic_seconds();
   const double timeout = options.timeout_seconds > 0.0 ? options.timeout_seconds : kSecondsAlone;
   Answer answer = ask(*describing, "v", std::min(timeout, kSecondsAlone), "unchecked");
-  if (answer.verdict == "passed" && beside_another && answer.seconds < kLongestLoadingSeconds) {
+  if (answer.verdict == "passed" && !separating.empty() && answer.seconds < kLongestLoadingSeconds) {
     // The other ranks describe the spaces meanwhile, and hold the numbers in between.
     const std::string request = fmt::format("w{}", std::max(1, launched_ranks()));
     const double generous_seconds = kSecondsAlone + 3 * answer.seconds;
     answer = ask(*describing, request, generous_seconds, "disturbed");
   }
-  std::string failure = warning_of(answer.verdict);
+  std::string failure = warning_of(answer.verdict, separating);
   if (!failure.empty()) failure += " (--replay-check false omits this check)";
   if (!failure.empty() && answer.kind_of_cause >= 0) {
     failure += ". A likely cause is that " + answer.cause;

@@ -22,12 +22,12 @@ struct ReplayFindings {
   void add_warnings_to(std::vector<std::string>& warnings) const;
 };
 
-// Whether some interpreter of the run holds several instances.
-bool shares_interpreters(const RunConfiguration& c);
+// The options that give each instance of the run an interpreter of its own, or "" if each has one.
+std::string options_that_separate(const RunConfiguration& c);
 
-// Checks `environment` in `describing` (step_timer.hpp), which may be null and is of no use afterwards. Only
-// with `beside_another` does it make a second instance. Throws EnvironmentStopped.
+// Checks `environment` in `describing` (step_timer.hpp), which may be null and is of no use afterwards. It
+// makes a second instance only if there are `separating` options to advise. Throws EnvironmentStopped.
 ReplayFindings check_replay(const std::shared_ptr<PythonHost>& describing, const EnvironmentEntry& environment,
-                            const EnvironmentOptions& options, bool beside_another);
+                            const EnvironmentOptions& options, const std::string& separating);
 
 }  // namespace prl

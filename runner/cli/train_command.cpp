@@ -51,7 +51,7 @@ RunConfiguration configure_and_check(const TrainOptions& options, double& checki
   const bool only_launches = mode_of(c).uses_mpi && launched_ranks() == 0 && !c.spawn.actors;
   if (only_launches || launched_rank() > 0 || !c.spawn.place.empty()) return c;
   const ReplayFindings found =
-      check_replay(timer.release(), environment_of(c), c.environment_options, shares_interpreters(c));
+      check_replay(timer.release(), environment_of(c), c.environment_options, options_that_separate(c));
   found.add_warnings_to(c.warnings);
   checking_seconds = found.seconds;
   return c;

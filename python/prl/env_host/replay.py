@@ -13,10 +13,14 @@ import zlib
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
+import numpy as np
+from numpy.typing import NDArray
+
 from prl.env_host import warn
 from prl.env_host.random_player import RandomPlayer
 from prl.env_host.rendering import rendering_warning
 from prl.env_host.shared_batch import SharedBatch
+from prl.env_host.solver_drift import exceeds_drift, is_drift
 from prl.env_host.warn import Kind, layers_of
 
 _SEED, _OTHER_SEED = 11, 22
@@ -28,9 +32,14 @@ _SECONDS_OF_FIRST_STEPS, _SECONDS_OF_PLAY = 0.3, 0.05
 _TELLING_STARTS = 5
 # These watches look at variables. After a failure, their finding names a likely cause.
 _CAUSES = (Kind.OWN_GENERATOR, Kind.TORCH_RANDOM, Kind.GLOBAL_RANDOM, Kind.SHARED_VARIABLE)
+_KEPT_VALUES = 256
 
-# A checksum of the observation, the reward's bytes, and the flags of an episode's end.
-_Step = tuple[int, bytes, int]
+
+class _Step(NamedTuple):
+    checksum: int  # of the observation
+    values: bytes  # the observation's first ones
+    reward: bytes
+    starts_episode: bool
 
 
 class Hosted(NamedTuple):
@@ -54,14 +63,23 @@ def _without_output() -> Iterator[None]:
             os.close(copy)
 
 
+def _seen(shared: SharedBatch, reward: bytes, starts_episode: bool) -> _Step:
+    observation = shared.observations[0]
+    return _Step(zlib.crc32(observation.data), observation[:_KEPT_VALUES].tobytes(), reward, starts_episode)
+
+
+def _first_values(steps: list[_Step]) -> NDArray[np.float32]:
+    return np.stack([np.frombuffer(step.values, np.float32) for step in steps[: _FIRST_STEPS + 1]])
+
+
 def _play(player: RandomPlayer, seed: int, steps: int, between: Callable[[], object] = tuple) -> Iterator[_Step]:
     shared = player.shared
     player.reset(seed)
-    yield zlib.crc32(shared.observations), b"", 1
+    yield _seen(shared, b"", True)
     for step in range(1, steps + 1):
         between()
         player.step(truncate=step <= _FIRST_STEPS and step % _SHORT_EPISODE == 0)
-        yield zlib.crc32(shared.observations), shared.rewards.tobytes(), shared.ends[0]
+        yield _seen(shared, shared.rewards.tobytes(), shared.ends[0] != 0)
 
 
 def _first_play(player: RandomPlayer) -> list[_Step]:
@@ -92,6 +110,7 @@ class ReplayCheck:
         self._time_limit = time_limit
         self._player = RandomPlayer(self._batch, shared, time_limit)
         self._steps: list[_Step] = []
+        self._again: list[_Step] = []
         self._rendering = ""
 
     def alone(self) -> str:
@@ -108,8 +127,16 @@ class ReplayCheck:
         kind, cause = next(((kind, text) for kind, text in warn.unsent if kind in _CAUSES), (-1, ""))
         return f"{verdict} {time.monotonic() - self._began} {int(kind)}\n{cause}\n{self._rendering}"
 
-    def _repeats(self, seed: int, between: Callable[[], object] = tuple) -> bool:
-        return list(_play(self._player, seed, len(self._steps) - 1, between)) == self._steps
+    def _replay(self, seed: int, between: Callable[[], object] = tuple) -> list[_Step]:
+        return list(_play(self._player, seed, len(self._steps) - 1, between))
+
+    def _only_drifts(self) -> bool:
+        pairs = list(zip(self._steps, self._again))
+        differs_in_rewards_alone = all(first.checksum == second.checksum for first, second in pairs)
+        if differs_in_rewards_alone or any(kind in _CAUSES for kind, _ in warn.unsent):
+            return False
+        starts = [first.starts_episode and second.starts_episode for first, second in pairs[: _FIRST_STEPS + 1]]
+        return is_drift(_first_values(self._steps), _first_values(self._again), starts)
 
     def _verdict_alone(self) -> str:
         description = self._batch.description
@@ -118,11 +145,12 @@ class ReplayCheck:
         _freeze_statistics(self._environment)
         self._steps = _first_play(self._player)
         self._rendering = rendering_warning(self._environment, self._player.step, description.image is not None)
-        if not self._repeats(_SEED):
+        self._again = self._replay(_SEED)
+        if self._again != self._steps and not self._only_drifts():
             return "unrepeatable"
-        starts = {observation for observation, _, end in self._steps if end}
+        starts = {step.checksum for step in self._steps if step.starts_episode}
         # A vector environment's members cannot be truncated, so those observations are no first ones.
-        if len(starts) >= _TELLING_STARTS and not description.vectorised and self._repeats(_OTHER_SEED):
+        if len(starts) >= _TELLING_STARTS and not description.vectorised and self._replay(_OTHER_SEED) == self._steps:
             return "same-for-all-seeds"
         return "passed"
 
@@ -141,7 +169,10 @@ class ReplayCheck:
             with contextlib.suppress(Exception):
                 next(others_play)
 
-        with contextlib.suppress(Exception):
-            if self._repeats(_SEED, step_other):
-                return "passed"
-        return "disturbed"
+        try:
+            beside = self._replay(_SEED, step_other)
+        except Exception:
+            return "disturbed"
+        if self._again == self._steps:
+            return "passed" if beside == self._steps else "disturbed"
+        return "disturbed" if exceeds_drift(*map(_first_values, (self._steps, self._again, beside))) else "passed"
