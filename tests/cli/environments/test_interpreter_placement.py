@@ -1,0 +1,55 @@
+"""The CPUs on which a serial run and its interpreter work."""
+
+import os
+
+import pytest
+from program import train
+
+pytestmark = pytest.mark.skipif(len(os.sched_getaffinity(0)) < 2, reason="needs two CPUs")
+
+ENVIRONMENT = """
+import os
+import time
+
+import gymnasium
+
+
+class Placed(gymnasium.Env):
+    '''Its reward is 1 on the one CPU to which the run is kept too, 0 on several CPUs, and -1000 otherwise.'''
+
+    observation_space = gymnasium.spaces.Box(0, 1, (1,))
+    action_space = gymnasium.spaces.Discrete(2)
+
+    def __init__(self, sleep):
+        self.sleep = sleep
+
+    def reset(self, seed=None, options=None):
+        time.sleep(self.sleep)
+        return self.observation_space.low, {}
+
+    def step(self, action):
+        time.sleep(self.sleep)
+        own = os.sched_getaffinity(0)
+        reward = 0 if len(own) > 1 else 1 if own == os.sched_getaffinity(os.getppid()) else -1000
+        return self.observation_space.low, reward, True, False, {}
+"""
+
+
+def rewards_of(folder, sleep, episodes):
+    (folder / "placed.py").write_text(ENVIRONMENT)
+    options = f"--env py:placed.py:Placed --env-arg sleep={sleep} --rounds 1 --envs 1 --steps-per-round 64"
+    record = train(folder, *options.split(), "--final-episodes", str(episodes))
+    return set(record["final_evaluation"]["returns"])
+
+
+def test_short_requests_share_one_cpu_and_some_are_left_to_the_kernel(tmp_path):
+    assert rewards_of(tmp_path, sleep=0, episodes=4000) == {0, 1}
+
+
+def test_long_requests_keep_all_cpus(tmp_path):
+    assert rewards_of(tmp_path, sleep=0.002, episodes=32) == {0}
+
+
+def test_nothing_is_pinned_on_request(tmp_path, monkeypatch):
+    monkeypatch.setenv("PRL_CORES", "unpinned")
+    assert rewards_of(tmp_path, sleep=0, episodes=2000) == {0}
