@@ -5,6 +5,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <charconv>
 #include <chrono>
@@ -16,8 +17,10 @@
 #include <string_view>
 #include <system_error>
 #include <thread>
+#include <tuple>
 
 #include "core/accounting/time_account.hpp"
+#include "core/process/interval_clock.hpp"
 #include "runner/process/interrupt.hpp"
 
 namespace prl {
@@ -65,14 +68,26 @@ bool await_job(int jobs) {
   return false;
 }
 
+// Writes the moments at which the run last paused and last resumed. Without the file, the parent has only its own clock.
+void note_moments(double paused_at, double resumed_at) {
+  static const int file = ::open((folder_of_turns() + "/moments").c_str(), O_WRONLY | O_CLOEXEC);
+  const std::array moments{paused_at, resumed_at};
+  if (file >= 0) std::ignore = ::pwrite(file, moments.data(), sizeof(moments), 0);
+}
+
 void pause_until_turn(Rounds rounds) {
   const UntimedScope untimed;
+  static double resumed_at = 0.0;
+  const double paused_at = monotonic_seconds();
+  note_moments(paused_at, resumed_at);
   static const int jobs = open_pipe_of_turns("jobs", O_RDONLY);
   static const int answers = open_pipe_of_turns("answers", O_WRONLY);
   std::this_thread::sleep_for(kTimeToComeToRest);
   const std::string_view answer = rounds == Rounds::kFinished ? "\"finished\"\n" : "\"paused\"\n";
   const bool has_turn = ::write(answers, answer.data(), answer.size()) > 0 && await_job(jobs);
   if (!has_turn && rounds == Rounds::kRemain) stop_requested().store(true);
+  resumed_at = monotonic_seconds();
+  note_moments(paused_at, resumed_at);
 }
 
 }  // namespace

@@ -3,6 +3,9 @@
 // PRL_TURNS names a folder with the pipes `jobs` and `answers`, and PRL_TURN_ROUNDS gives the counted rounds of a turn.
 // At each pause the leader writes a line to `answers`, and waits for one from `jobs`. The parent stops all processes of
 // the run meanwhile. Without both variables a run never pauses.
+//
+// Pausing and resuming take a millisecond or two, which a run without turns would not pay. The leader therefore writes
+// when it last paused and resumed to the folder's file `moments`, as two doubles of the monotonic clock.
 #pragma once
 
 #include <cstdint>

@@ -61,6 +61,18 @@ def test_a_run_times_all_of_its_steps_and_none_of_its_pauses(tmp_path, mode):
     assert all(worker["collect"] <= in_turns for worker in seconds["workers"])
 
 
+def test_a_turns_span_has_its_steps_and_not_the_time_that_it_takes_to_pause(tmp_path):
+    """A run sleeps for a millisecond before it answers. Both bounds hold under any load."""
+    with WarmProgram() as program:
+        program.start(["PRL_TURN_ROUNDS=1", *command(tmp_path / "record", "--step-cost wait:0.1ms")])
+        answer = program.await_answer(HANG_SECONDS, lambda: None)
+        while answer == "paused":
+            begin = time.monotonic()
+            program.give(None)
+            answer = program.await_answer(HANG_SECONDS, lambda: None)
+            assert 0.95 * 64 * 1e-4 <= program.spans[-1][1] <= time.monotonic() - begin - 1e-3
+
+
 @pytest.mark.parametrize("agreement", ["none", "hogwild"])
 def test_an_asynchronous_run_pays_its_whole_wait_for_a_slow_worker(tmp_path, agreement):
     """The slow worker's rollouts fall almost wholly into the pauses, so a partial charge leaves a shorter window."""

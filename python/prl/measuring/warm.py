@@ -6,6 +6,7 @@ import json
 import os
 import select
 import signal
+import struct
 import tempfile
 import time
 from collections import Counter
@@ -25,6 +26,8 @@ _ENDING_SECONDS = 15.0
 _SPARE_KILOBYTES = 3e6
 # Launchers of Open MPI that start together race to create a common session folder, and the loser fails.
 _MPI_SESSION_VARIABLES = ("OMPI_MCA_orte_tmpdir_base", "PRTE_MCA_prte_tmpdir_base")
+# When the program last paused and last resumed (runner/process/turns.hpp).
+_MOMENTS = struct.Struct("dd")
 
 
 class TurnTimedOut(BenchmarkError):
@@ -53,8 +56,13 @@ class WarmProgram(ExitStack):
         self._span_start = (time.time(), time.monotonic())
 
     def _end_span(self) -> None:
-        started_at, begin = self._span_start
-        self.spans.append((started_at, time.monotonic() - begin))
+        """Leaves out the time that the program took to resume and to pause, if it has noted those moments."""
+        given_at, given = self._span_start
+        answered = time.monotonic()
+        paused, resumed = _MOMENTS.unpack(self._moments.read_bytes())
+        begin = resumed if given < resumed < answered else given
+        end = paused if begin < paused < answered else answered
+        self.spans.append((given_at + begin - given, end - begin))
 
     def start(self, command: Sequence[str]) -> None:
         """Launches the program anew, without waiting for it."""
@@ -64,6 +72,8 @@ class WarmProgram(ExitStack):
         folder = Path(self.enter_context(tempfile.TemporaryDirectory(dir=self._parent, ignore_cleanup_errors=True)))
         for name in ("jobs", "answers"):
             os.mkfifo(folder / name)
+        self._moments = folder / "moments"
+        self._moments.write_bytes(bytes(_MOMENTS.size))
         self._jobs = self.enter_context((folder / "jobs").open("r+b", buffering=0))
         self._answers = self.enter_context((folder / "answers").open("r+b", buffering=0))
         settings = [f"{name}={folder}" for name in (FOLDER_VARIABLE, *_MPI_SESSION_VARIABLES)]
