@@ -6,10 +6,11 @@ import math
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from experiments.criteria.quantities import hosts_of
+from experiments.criteria.quantities import BOUNDS, QUANTITIES, hosts_of
 from plots.estimates.pairing import split_pairs
 from plots.records import Record
 from prl.measuring.decisions import PRECISION
+from prl.measuring.estimates import geometric_mean
 from prl.records import COMMAND
 from prl.statistics import Estimate
 
@@ -22,6 +23,9 @@ _WINDOW_TOLERANCE_SECONDS = 1e-3
 _PROBLEM = {"algorithm": "algorithm", "environment": "env", "preset": "preset"}
 _SIZES = {"environments": "envs", "steps_per_round": "steps-per-round"}
 _BUILD = ("source_digest", "flags", "compiler")
+_PHASES = {"collect": "collection", "learn": "learning", "evaluate": "evaluation"}
+# A phase with a smaller share of the serial run is too short to time, and hardly changes the speedup.
+_LEAST_PHASE_SHARE = 0.05
 OUT_OF_TURN = "its runs did not take turns with the baseline's"
 
 
@@ -36,6 +40,28 @@ def bound_faults(estimate: Estimate, bound: Estimate) -> list[str]:
     if estimate.low > highest * (1 + PRECISION):
         return [f"its interval lies above its physical bound of {bound.value:.3g}"]
     return []
+
+
+def phase_faults(pairs: Sequence[tuple[Record, Record]]) -> list[str]:
+    """Flags the phases of a whole training that an exact mode speeds up by more than its number of workers.
+
+    Something else than the workers has then made the difference, such as a handicap of the serial run.
+    """
+    if any(run["kind"] == COMMAND for pair in pairs for run in pair):
+        return []
+    # Amdahl's limit exists only for an exact mode beside a serial run.
+    if not pairs or any(math.isnan(QUANTITIES["amdahl_limit"](*pair)) for pair in pairs):
+        return []
+    workers = max(BOUNDS["workers"](*pair) for pair in pairs)
+    faults = []
+    for phase, name in _PHASES.items():
+        least_share = min(serial["seconds"][phase] / QUANTITIES["whole_run_seconds"](serial) for _, serial in pairs)
+        if least_share < _LEAST_PHASE_SHARE or not all(run["seconds"][phase] for run, _ in pairs):
+            continue
+        gain = geometric_mean([serial["seconds"][phase] / run["seconds"][phase] for run, serial in pairs])
+        if bound_faults(gain, Estimate(workers, math.nan, math.nan, 1)):
+            faults.append(f"its {name} was {gain.value:.2f} times as fast as the serial run's, with {workers} workers")
+    return faults
 
 
 def _phase_over_window(record: Record) -> str:

@@ -328,6 +328,8 @@ class Estimates:
         if baseline:
             definitions = [self._definition(cell) for cell in cells]
             faults += checks.difference_faults(definitions, pairs_of(*sides), set(declaration.differs))
+        if baseline and declaration.quantity == "whole_run_seconds":
+            faults += checks.phase_faults(pairs_of(*sides))
         if self.method.in_turns and _is_timing(declaration):
             faults += checks.turn_faults(pairs_of(*sides))
         return replace(

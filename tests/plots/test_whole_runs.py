@@ -107,6 +107,25 @@ def test_only_a_row_with_the_serial_weights_has_a_limit_by_amdahls_law(redraw):
     assert learners["run_limit"] == "" and printed.count("other weights") == 1
 
 
+@pytest.mark.parametrize(
+    ("phase", "gain", "is_flagged"), [("evaluate", 2.73, True), ("collect", 3, True), ("evaluate", 2.05, False)]
+)
+@pytest.mark.parametrize("repetitions", [1, 2])
+def test_a_phase_of_an_exact_mode_that_gains_more_than_its_workers_fails_a_check(
+    redraw, tmp_path, repetitions, phase, gain, is_flagged
+):
+    def hasten(record):
+        cell = "threads" if record["configuration"]["agreement"] == "none" else "learners"
+        if record["configuration"]["workers"] == 2:
+            replicate = SECONDS[cell].index(whole_run_seconds(record))
+            record["seconds"][phase] *= SECONDS["serial"][replicate] / SECONDS[cell][replicate] / gain
+
+    redraw(repetitions, hasten)
+    estimates = json.loads((tmp_path / "out/estimates.json").read_text())["estimates"]
+    flagged = [row["subject"] for row in estimates if any(f"{gain:.2f}" in fault for fault in row["faults"])]
+    assert flagged == ["timed.pole-threads"] * is_flagged
+
+
 def test_a_seed_that_misses_the_target_is_named_and_its_whole_runs_are_compared(redraw):
     def miss(record):
         record["curve"][-1]["evaluation_return"] = 0
