@@ -443,14 +443,18 @@ def _earlier_studies() -> list[Study]:
     return [load_study(path) for path in sorted(EARLIER_FOLDER.glob("*.toml"))]
 
 
+def _design_of(cells: Iterable[tuple[str, str]]) -> set[str]:
+    """What tells the forms of a study apart, from its cells' names and environments: the groups, and those pairs."""
+    return {mark for name, environment in cells for mark in (name.partition("-")[0], f"{name} {environment}")}
+
+
 def studies_of_plan(plan: dict[str, Any]) -> dict[str, Study]:
-    """The studies of the tree by name. One that was rebuilt has its earlier form, if the plan has that form's groups."""
+    """The studies of the tree by name. One that was rebuilt has its earlier form, if the plan has that form's design."""
     studies = dict(built_in_studies())
+    cells = plan.get("cells", {})
+    planned = _design_of((name, dict(cells[name].get("options", {})).get("env", "")) for name in cells)
     for earlier in _earlier_studies():
-        prefix = f"{earlier.name}."
-        planned = {name.removeprefix(prefix).partition("-")[0] for name in plan.get("cells", ()) if name.startswith(prefix)}
-        old_groups = {cell.group for cell in earlier.cells}
-        new_groups = {cell.group for cell in studies[earlier.name].cells}
-        if planned & (old_groups - new_groups) and not planned & (new_groups - old_groups):
+        old, new = (_design_of((cell.name, cell.option("env")) for cell in form.cells) for form in (earlier, studies[earlier.name]))
+        if planned & (old - new) and not planned & (new - old):
             studies[earlier.name] = earlier
     return studies

@@ -16,7 +16,7 @@ from experiments.costs.calibration import StepCosts
 from experiments.criteria.quantities import QUANTITIES
 from experiments.machine.build import Build, describe_build
 from experiments.planning.profile import load_profile
-from experiments.planning.study import study_named
+from experiments.planning.study import EARLIER_FOLDER, load_studies, studies_of_plan, study_named
 from experiments.running import expected_digests
 from plots.records import load_records
 from prl.modes import TABULAR
@@ -35,6 +35,12 @@ def build_with(cores, **changes):
     return replace(Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE | {"usable_cores": cores}, ()), **changes)
 
 
+def trained_by(cell, seed):
+    """The options that decide a training. A Python environment's table learns from rollouts without being told."""
+    options = dict(cell.options) | {"seed": str(seed), "final-episodes": ""}
+    return options | {"experience": "rollouts"} if cell.option("env").startswith("gym:") else options
+
+
 @pytest.fixture(scope="module")
 def seeds():
     return load_records(ROOT / "results/reference/algorithm_seeds/records").runs
@@ -50,7 +56,7 @@ def test_naming_the_study_also_runs_the_stopwatchs_trainings_that_it_shows(tmp_p
     stages = [stage for stage in task.stages(reproduce.Costs()) if task.chosen(stage) and not stage.control]
     assert all(run.turn_rounds for stage in stages for run in stage.runs if run.cell.times_whole_runs)
     groups = {f"{stage.study}.{stage.group}" for stage in stages}
-    assert groups == {"algorithms.all_reduce", *(entry["group"] for entry in TRAININGS)}
+    assert groups == {"algorithms.all_reduce", "algorithms.fresh", *(entry["group"] for entry in TRAININGS)}
 
 
 @pytest.mark.parametrize("cores", [1, 2, 6, 16])
@@ -83,9 +89,30 @@ def test_eight_seeds_hold_the_target_and_every_mode_must_repeat_the_median_one(s
 def test_the_seeds_have_the_settings_of_the_timed_training(serial):
     name = f"algorithm_seeds.serial-{serial.option('algorithm')}"
     (of_seeds,) = (cell for cell in study_named("algorithm_seeds").cells if cell.name == name)
-    # A Python environment's table always learns from rollouts, but the plan gives it turns only if that is said.
-    timed = {name: value for name, value in serial.options if (name, value) != ("experience", "rollouts")}
-    assert dict(of_seeds.options) | {"seed": serial.option("seed")} == timed
+    assert trained_by(of_seeds, serial.option("seed")) == trained_by(serial, serial.option("seed"))
+
+
+@pytest.mark.parametrize("entry", TRAININGS, ids=lambda entry: entry["algorithm"])
+def test_the_fresh_episodes_follow_the_timed_training_and_every_row_has_three_launches(entry):
+    serial = SERIAL[entry["group"]]
+    (fresh,) = (cell for cell in STUDY.cells if cell.name == f"algorithms.fresh-{serial.option('algorithm', 'ppo')}")
+    assert trained_by(fresh, fresh.option("seed")) == trained_by(serial, serial.option("seed"))
+    study = study_named(entry["group"].partition(".")[0])
+    assert serial.count(study.amounts_of(load_profile("default")), 2) >= 3
+
+
+def test_eight_of_dqns_seeds_and_every_timed_one_reach_the_target_on_fresh_episodes(seeds):
+    for serial in OWN:
+        runs = seeds[f"algorithm_seeds.serial-{serial.option('algorithm')}"].values()
+        passed = [run for run in runs if QUANTITIES["holds_and_ends_at_target"](run, serial.target_return, 5)]
+        assert int(serial.option("seed")) in [run["configuration"]["seed"] for run in passed]
+        assert len(passed) >= 8 or serial.group != "dqn"
+
+
+def test_the_run_of_an_earlier_release_keeps_its_tasks_and_targets():
+    (earlier,) = (study for study in load_studies(EARLIER_FOLDER) if study.name == STUDY.name)
+    for study in (earlier, STUDY):
+        assert studies_of_plan(study.plan(build_with(2)))[STUDY.name].path == study.path
 
 
 def test_a_target_from_gymnasium_is_its_threshold():

@@ -6,8 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from experiments.criteria.documents import Documents
 from experiments.planning.quick import ALGORITHMS_STUDY
-from experiments.planning.study import Study
-from plots.estimates.declared import built_in_studies
+from experiments.planning.study import Study, studies_of_plan
 from plots.pages.standard import copies, whole_runs
 from plots.pages.standard.groups import load_warning
 from plots.pages.standard.notes import listed
@@ -66,7 +65,7 @@ def _workers_text(trainings: Sequence[Training]) -> str:
 
 
 def readme_tables(records: RecordSet) -> dict[str, Table]:
-    trainings, _ = trainings_of(built_in_studies()[ALGORITHMS_STUDY], records)
+    trainings, _ = trainings_of(studies_of_plan(records.plan)[ALGORITHMS_STUDY], records)
     return {ALGORITHMS_STUDY: tables.speedup_table(trainings, _workers_text(trainings))}
 
 

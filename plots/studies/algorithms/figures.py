@@ -70,6 +70,15 @@ def _draw_names(axes: Axes, trainings: Sequence[Training]) -> None:
             axes.annotate(training.algorithm, point, place, va="center", arrowprops=line, bbox=backing, fontsize=9)
 
 
+def _draw_intervals(axes: Axes, trainings: Sequence[Training], mode: str) -> None:
+    for training in trainings:
+        speedup = training.estimate(mode, "run_speedup")
+        if speedup and math.isfinite(speedup.high):
+            reach = [[speedup.value - speedup.low], [speedup.high - speedup.value]]
+            look: dict[str, Any] = {"fmt": "none", "ecolor": MODE_COLOURS[mode], "elinewidth": 1.2, "capsize": 3}
+            axes.errorbar(training.collecting_share, speedup.value, reach, **look)
+
+
 def _draw_speedups(trainings: Sequence[Training], workers: list[int], copies_gain: float | None, wide: bool) -> Figure:
     title = f"What {' or '.join(map(str, workers)) or 'no'} workers gain in a whole training"
     with open_canvas("algorithms-amdahl", (8.0 if wide else PHONE_INCHES, 5.4), title) as canvas:
@@ -82,6 +91,7 @@ def _draw_speedups(trainings: Sequence[Training], workers: list[int], copies_gai
             shares = [training.collecting_share for training in timed]
             speedups = [training.speedup(mode) or math.nan for training in timed]
             axes.plot(shares, speedups, linestyle="", markersize=7, color=MODE_COLOURS[mode], zorder=3, **look)
+            _draw_intervals(axes, timed, mode)
         curve = np.linspace(0, 1, 101)
         for count, dashes in zip(workers, ("-", "-.", ":"), strict=False):
             limit = f"limit if {count} workers divide only the collecting (Amdahl's law)"
@@ -97,7 +107,8 @@ def _draw_speedups(trainings: Sequence[Training], workers: list[int], copies_gai
         axes.xaxis.set_major_formatter(PercentFormatter(1))
         axes.grid(False, axis="x")
         _draw_names(axes, trainings)
-        canvas.legend(columns=2 if wide else 1)
+        note = "The whiskers are 95 % intervals over the launches." if axes.containers else ""
+        canvas.legend(columns=2 if wide else 1, note=note)
         caption = "Each algorithm trains to its target in each mode. Processes and MPI are in the table."
         return canvas.figure(caption, "Each algorithm's speedup over its share of collecting, with Amdahl's curve")
 

@@ -25,11 +25,22 @@ def speedup_table(trainings: Sequence[Training], workers: str) -> Table:
     for training in trainings:
         seconds = tenths(training.serial.estimates["run_seconds"].value)
         cells = [training.algorithm, literal(training.task), seconds, percent(training.collecting_share)]
-        rows.append(Row((*cells, *(_speedup_cell(training, mode) for mode in modes))))
+        speedups = [_speedup_cell(training, mode) for mode in modes]
+        rows.append(Row((*cells, *speedups, f"{training.serial.target:,g}")))
     headings = [MODE_HEADINGS[mode] for mode in modes]
-    columns = ("algorithm", "task", "serial seconds", "time spent collecting", *headings)
+    columns = ("algorithm", "task", "serial seconds", "time spent collecting", *headings, "target return")
     title = f"Speedup of a whole training over the serial run, with {workers}"
     return figures_table("algorithms.speedup", title, columns, rows, texts=2)
+
+
+def _fresh_cell(records: RecordSet, training: Training) -> str:
+    """The final policy's return on new start states, from the untimed run that ended with the timed runs' weights."""
+    runs = records.runs.get(f"algorithms.fresh-{training.serial.configuration['algorithm']}", {})
+    for run in runs.values():
+        if run["parameters_digest"] == training.serial.record["parameters_digest"]:
+            played = run["final_evaluation"]
+            return f"{number(played['mean'])} ± {number(played['standard_error'], 2)}"
+    return NOTHING
 
 
 def convergence_table(trainings: Sequence[Training], records: RecordSet) -> Table:
@@ -48,10 +59,12 @@ def convergence_table(trainings: Sequence[Training], records: RecordSet) -> Tabl
             whole(steps / estimates["run_seconds"].value),
             percent(estimates["evaluating_share"].value),
             str(training.serial.configuration["evaluation"]["episodes"]),
+            _fresh_cell(records, training),
         )
         rows.append(Row(cells))
     figures = ("target", "steps to the target", "steps trained", "serial steps/s", "time spent evaluating")
-    columns = ("algorithm", "target from", "digest of the weights", *figures, "episodes of an evaluation")
+    episodes = ("episodes of an evaluation", "return on fresh episodes")
+    columns = ("algorithm", "target from", "digest of the weights", *figures, *episodes)
     title = "Convergence of the timed seed, in environment steps"
     return figures_table("algorithms.convergence", title, columns, rows, texts=3)
 

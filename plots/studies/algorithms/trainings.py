@@ -24,7 +24,7 @@ class Training:
 
     @property
     def task(self) -> str:
-        return self.group.cells[0].settings["env"].removeprefix("gym:")
+        return self.group.cells[0].settings["env"]
 
     @property
     def serial(self) -> Cell:

@@ -1,12 +1,14 @@
 """The page of the study `algorithms`, from the stored runs of the stopwatch with scripted times."""
 
 import copy
+import re
 from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
 import pytest
 import synthetic
+from matplotlib.axes import Axes
 from matplotlib.figure import Figure as Drawing
 from program import ROOT
 
@@ -47,6 +49,10 @@ def page(stored, monkeypatch):
             record["seconds"]["workers"] = []
             change(mode, record)
             runs[f"algorithms.trpo-{mode}"] = {1: record}
+        fresh = copy.deepcopy(runs["stopwatch.cheetah-serial"][1])
+        fresh["final_evaluation"] = {"mean": 1900.0, "standard_error": 12.0}
+        change("fresh", fresh)
+        runs["algorithms.fresh-trpo"] = {1: fresh}
         runs["algorithms.all_reduce-trpo-2"] = runs["stopwatch.cheetah-processes-2"]
         plan = stored.records.plan | {"cells": stored.records.plan["cells"] | cells}
         material = replace(stored, records=replace(stored.records, plan=plan, runs=runs), studies=(STUDY,), only=())
@@ -117,6 +123,23 @@ def test_other_weights_and_a_missed_target_show_in_the_table_of_convergence(page
     row = row_of(blocks, "convergence", "TRPO")
     assert row["steps to the target"] == "missed" and "TRPO" in caveats(blocks)
     assert digest_of(blocks, "TRPO") not in ("other", digest_of(blocks, "PPO"))
+
+
+@pytest.mark.parametrize("has_other_weights", [False, True])
+def test_the_return_on_fresh_episodes_is_shown_only_for_the_timed_weights(page, has_other_weights):
+    def train_otherwise(mode, record):
+        if mode == "fresh" and has_other_weights:
+            record["parameters_digest"] = "other"
+
+    shown = row_of(page(train_otherwise), "convergence", "TRPO")["return on fresh episodes"]
+    assert ("1,900" in shown) != has_other_weights
+
+
+def test_the_picture_draws_the_intervals_of_the_table(page, monkeypatch):
+    drawn = []
+    monkeypatch.setattr(Axes, "errorbar", lambda _, x, y, reach, **__: drawn.append((y - reach[0][0], y + reach[1][0])))
+    _, low, high = map(float, re.findall(r"[\d.]+", row_of(page(), "speedup", "PPO")["threads"])[:3])
+    assert pytest.approx((low, high), abs=0.006) in drawn
 
 
 def test_the_names_in_the_picture_keep_their_order_and_their_distance():
