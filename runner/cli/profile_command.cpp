@@ -99,7 +99,8 @@ int run_profile(const TrainOptions& options) {
   StepTimer timer;
   RunConfiguration c = configure(options);
   // The advice that follows a profile tries several environments in one process, even if this run has only one.
-  const std::string separating = c.environments == 1 ? "as many --workers as --envs" : options_that_separate(c);
+  const bool may_grow = c.environments == 1 && c.environment_options.evaluation_envs != 1;
+  const std::string separating = may_grow ? "as many --workers as --envs" : options_that_separate(c);
   const ReplayFindings replayed = check_replay(timer.release(), environment_of(c), c.environment_options, separating);
   replayed.add_warnings_to(c.warnings);
   const NetworkLayout layout(c.network);

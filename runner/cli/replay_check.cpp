@@ -55,7 +55,8 @@ std::string warning_of(const std::string& verdict, const std::string& separating
   return fmt::format(
       "instances of the environment disturb each other: an episode changed, failed or hung when a second instance "
       "stepped in the same process, so learning and returns may be wrong. Give each instance a worker of its own with "
-      "{}, or a simulator of its own. If the simulator is a server or a file, choose it by a parameter worker_index",
+      "{}, or a simulator of its own. Workers do not separate a server or a file, so choose that by a parameter "
+      "worker_index",
       separating);
 }
 

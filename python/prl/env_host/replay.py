@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import tempfile
 import time
 import zlib
 from collections.abc import Callable, Iterator
@@ -146,6 +147,9 @@ class ReplayCheck:
         self._steps = _first_play(self._player)
         self._rendering = rendering_warning(self._environment, self._player.step, description.image is not None)
         self._again = self._replay(_SEED)
+        if self._again != self._steps:
+            # The very first reset may load the scene, and differ from all later ones, as in PyBullet's own tasks.
+            self._steps, self._again = self._again, self._replay(_SEED)
         if self._again != self._steps and not self._only_drifts():
             return "unrepeatable"
         starts = {step.checksum for step in self._steps if step.starts_episode}
@@ -159,7 +163,7 @@ class ReplayCheck:
         if self._batch.description.vectorised and not hasattr(layers_of(self._environment)[-1], "envs"):
             return "passed"
         another = self._make_another(offset)
-        with open(os.memfd_create("prl-replay"), "wb") as memory:
+        with tempfile.TemporaryFile() as memory:  # conda's Python has no os.memfd_create
             memory.truncate(self._player.shared.size)
             player = RandomPlayer(another, another.map(memory.fileno()), self._time_limit)
         others_play = _play(player, _OTHER_SEED, _MOST_STEPS)
