@@ -63,7 +63,7 @@ def _sameness(found: Record) -> list[str]:
     code = "environment or the module" if _has_module(found) else "environment"
     if checked.get("deterministic") is False:
         return [f"The {code} is not deterministic: launches of one mode and seed end in different parameters."]
-    if found["advised"]["mode"] == "serial":
+    if found["advised"]["mode"] == "serial" or found["workload"]["profile"].get("replay_warning"):
         return []
     if checked.get("module_is_exact") is False:
         return ["This module's rounding depends on the mode, so expect other parameters than the serial run's."]
@@ -140,6 +140,11 @@ def _doubts(found: Record) -> list[Section]:
     made: list[Section] = []
     if void := found.get("workload", {}).get("void_timings"):
         made.append((void, []))
+    profile = found.get("workload", {}).get("profile", {})
+    if failure := profile.get("replay_warning"):
+        made.append(("The environment failed the replay check, so no two instances may share a process:", [failure]))
+    if rendering := profile.get("rendering_warning"):
+        made.append(("These timings include rendering. Switch it off and ask again:", [rendering]))
     if (load := found.get("machine_load")) and load["busy"]:
         share = load["other_processes"]
         made.append(

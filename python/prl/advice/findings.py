@@ -28,6 +28,8 @@ def _largest_work(workload: Workload) -> str:
     kind = max(shares, key=shares.__getitem__)
     if kind != "steps":
         return kind
+    if workload.profile.get("rendering_warning"):
+        return "rendering"
     return "blocking steps" if workload.blocks else "CPU-bound steps"
 
 
@@ -110,6 +112,8 @@ def advise(question: Question) -> Record:
     workload, modes, race = exact_race(question, budget, share)
     exact = [one for one in modes if one.exact]
     loads.append(checks.other_load())
+    if race.barred and set(exact) <= race.failures.keys():
+        raise Error(f"no mode with a worker for each environment can run: {next(iter(race.failures.values()))}", 1)
     # The serial run alone decides only where no other mode can run.
     working = race.speeds.keys() - race.failures.keys()
     decided = len(working) > 1 or working == set(exact) - race.failures.keys()

@@ -84,6 +84,7 @@ class Subject(Trials):
             Setup(one.environments, one.steps - one.steps % one.environments, one.minibatch, subprocesses, count)
             for one in self.batches()
             for subprocesses in (False, True)[: one.environments]
+            if subprocesses or not self.space.workload(one).separates_instances
             for count in threads
         ]
 

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import math
+import os
 import statistics
 import sys
+from collections.abc import Container
 from dataclasses import dataclass, field, replace
 
 from prl import core_distance
@@ -66,6 +68,17 @@ class Workload:
     def blocks(self) -> bool:
         return steps_block(self.profile)
 
+    @property
+    def separates_instances(self) -> bool:
+        """Whether each environment needs its own worker. If no episode repeats, nothing shows that they can share one."""
+        return bool(self.profile.get("replay_warning")) and self.environments > 1
+
+
+def replay_check_options(given: Container[str]) -> list[str]:
+    """The options that give one launch the replay check, unless the user has chosen. Other launches omit it."""
+    has_chosen = "--replay-check" in given or os.environ.get("PRL_REPLAY_CHECK") == "false"
+    return [] if has_chosen else ["--replay-check", "true"]
+
 
 def steps_block(profile: Record) -> bool:
     """Whether steps mostly block. The threshold is low, as a Python step also waits for its interpreter to wake."""
@@ -79,7 +92,7 @@ def launch_seconds(budget: Budget) -> float:
 
 def _profile(problem: Problem, budget: Budget) -> Record:
     budget.say("profiling steps, resets and a serial round")
-    profile = problem.launch("", budget.left(), "profile")
+    profile = problem.launch(" ".join(replay_check_options(problem.names())), budget.left(), "profile")
     for warning in profile["warnings"]:
         print(f"prl: warning: {warning}", file=sys.stderr)
     return profile

@@ -1,0 +1,107 @@
+"""An environment that ignores its seed or shares a simulator gets a warning, and no advice that mixes its instances."""
+
+import json
+from collections import Counter
+
+import pytest
+from program import ROOT, run, train
+from scripted_advice import advise
+from workloads import MPI
+
+pytestmark = pytest.mark.preloaded("gymnasium")
+
+ENVIRONMENTS = f"py:{ROOT}/tests/support/replay_envs.py"
+ONE_WORLD = f"--env {ENVIRONMENTS}:Side --env-arg world=process"
+
+
+def failures(record):
+    return [warning for warning in record["warnings"] if "--replay-check" in warning]
+
+
+def profile(folder, options):
+    outcome = run(["profile", "--replay-check", "true", *options.split()], folder)
+    assert outcome.status == 0, outcome.errors
+    return json.loads(outcome.output)
+
+
+def most_instances_in_a_process(folder):
+    return max(Counter((folder / "instances.log").read_text().split()).values())
+
+
+@pytest.mark.parametrize(
+    ("environment", "verdict"),
+    [
+        ("Side", "passed"),
+        ("Side --env-arg world=process", "disturbed"),
+        ("Side --env-arg world=file", "disturbed"),
+        ("Loading", "passed"),
+        ("Days", "unrepeatable"),
+        ("OwnSeed", "unrepeatable"),
+        ("Compiled", "unrepeatable"),
+        ("FixedSeed", "same-for-all-seeds"),
+    ],
+)
+def test_each_fault_gets_its_verdict_and_one_warning(tmp_path, environment, verdict):
+    found = profile(tmp_path, f"--env {ENVIRONMENTS}:{environment} --envs 4")
+    assert found["replay_check"] == verdict
+    assert len(failures(found)) == (verdict != "passed")
+
+
+@pytest.mark.parametrize("name", ["LunarLander-v3", "BipedalWalker-v3", "Blackjack-v1", "Taxi-v4", "Hopper-v5"])
+def test_sound_environments_pass(tmp_path, name):
+    found = profile(tmp_path, f"--env gym:{name} --envs 4")
+    assert (found["replay_check"], found["rendering_warning"]) == ("passed", "")
+
+
+def test_the_remedy_for_one_world_earns_the_best_return_and_makes_no_second_instance(tmp_path):
+    options = ONE_WORLD, "--preset fast --envs 2 --steps-per-round 256 --rounds 24"
+    record = train(tmp_path, *options, "--workers 2 --final-episodes 2")
+    assert record["final_evaluation"]["returns"] == [10, 10] and not failures(record)
+    assert most_instances_in_a_process(tmp_path) == 1
+    (warning,) = failures(train(tmp_path, *options, "--rounds 1"))
+    assert "--workers 2" in warning
+
+
+def test_mpi_ranks_warn_once(tmp_path):
+    assert len(failures(train(tmp_path, ONE_WORLD, MPI, "--envs 4 --rounds 1"))) == 1
+
+
+def test_a_machine_with_one_instance_gets_no_second_in_a_profile(tmp_path):
+    profile(tmp_path, f"{ONE_WORLD} --envs 1 --evaluation-envs 1")
+    assert most_instances_in_a_process(tmp_path) == 1
+
+
+def test_the_check_can_be_omitted_and_changes_no_result(tmp_path):
+    checked = train(tmp_path, f"--env {ENVIRONMENTS}:Days --rounds 2")
+    unchecked = train(tmp_path, f"--env {ENVIRONMENTS}:Days --rounds 2 --replay-check false")
+    assert failures(checked) and not failures(unchecked)
+    assert checked["parameters_digest"] == unchecked["parameters_digest"]
+
+
+@pytest.mark.preloaded(None)
+def test_a_check_that_hangs_is_given_up(tmp_path):
+    assert profile(tmp_path, f"--env {ENVIRONMENTS}:FirstHangs --env-timeout 4")["replay_check"] == "unchecked"
+
+
+def test_advice_gives_each_instance_a_worker(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    options = f"{ONE_WORLD} --algorithm a2c --envs 2 --steps-per-round 32 --budget 8s --cores 8"
+    found = advise(monkeypatch, options, launch_seconds=1)
+    assert failures(found["workload"]["profile"])
+    for row in (found["advised"], *found["this_machine"]["curve"], *found["other_machine"]["curve"]):
+        assert row["workers"] == 2
+    assert all(row["workers"] == row["environments"] for row in found["more_environments"])
+
+
+@pytest.mark.preloaded(None)  # a preloaded interpreter is no descendant of prl
+def test_a_solver_in_another_process_is_cpu_bound(tmp_path):
+    assert profile(tmp_path, f"--env {ENVIRONMENTS}:Solver")["cpu_share"] > 0.7
+
+
+@pytest.mark.parametrize("environment", [f"{ENVIRONMENTS}:Drawn", "gym:CartPole-v1 --env-arg render_mode=human"])
+def test_training_and_advice_name_the_rendering(tmp_path, monkeypatch, environment):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("SDL_VIDEODRIVER", "dummy")
+    options = f"--env {environment} --algorithm a2c --envs 2 --steps-per-round 8"
+    assert any("rendering" in warning for warning in train(tmp_path, options, "--rounds 1")["warnings"])
+    assert advise(monkeypatch, f"{options} --budget 3s", launch_seconds=1)["bottleneck"] == "rendering"

@@ -1,0 +1,139 @@
+"""Environments that share a simulator, ignore their seed, compute in a child process or render."""
+
+import ctypes
+import os
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import gymnasium
+import numpy as np
+from gymnasium import spaces
+
+LIBRARY = ctypes.CDLL(None)
+
+
+class Side(gymnasium.Env):
+    """Pays 1 for naming the side that is shown, ten times. `world` says where that side is stored."""
+
+    observation_space = spaces.Box(-1, 1, (1,), np.float32)
+    action_space = spaces.Discrete(2)
+
+    def __init__(self, world="self"):
+        self.world = world
+        self.stored = {"side": ""} if world == "self" else os.environ
+        with open("instances.log", "a") as log:
+            print(os.getpid(), file=log)
+
+    def draw(self):
+        return self.np_random.integers(2)
+
+    def show(self):
+        side = int(self.draw())
+        self.stored["side"] = str(side)
+        if self.world == "file":
+            Path("side").write_text(str(side))
+        return np.float32([2 * side - 1])
+
+    def reset(self, *, seed=None, options=None):
+        super().reset(seed=seed)
+        self.steps = 0
+        return self.show(), {}
+
+    def step(self, action):
+        side = Path("side").read_text() if self.world == "file" else self.stored["side"]
+        self.steps += 1
+        return self.show(), float(int(side) == action), self.steps == 10, False, {}
+
+
+class Days(Side):
+    """Each reset takes the next day, which sets the pay."""
+
+    day = -1
+
+    def reset(self, **keywords):
+        self.day += 1
+        return super().reset(**keywords)
+
+    def step(self, action):
+        observation, _, *rest = super().step(action)
+        return observation, self.day, *rest
+
+
+class Loading(Days):
+    """Only the first episode differs, as where the first reset loads a scene."""
+
+    def reset(self, **keywords):
+        self.day = min(self.day, 0)
+        return super().reset(**keywords)
+
+
+class OwnSeed(Side):
+    def __init__(self):
+        super().__init__()
+        self.generator = np.random.default_rng(42)
+
+    def draw(self):
+        return self.generator.integers(2)
+
+
+class Compiled(Side):
+    """Draws from a generator in compiled code, which no seed of Python reaches."""
+
+    def draw(self):
+        return LIBRARY.rand() % 2
+
+
+class FixedSeed(Side):
+    def reset(self, *, seed=None, options=None):
+        return super().reset(seed=None if seed is None else 0)
+
+    def show(self):
+        return super().show() * np.float32(self.np_random.random())
+
+
+class FirstHangs(Side):
+    """Only the first instance in the working folder hangs, and that is the one that is checked."""
+
+    def step(self, action):
+        if len(Path("instances.log").read_text().split()) == 1:
+            time.sleep(3600)
+        return super().step(action)
+
+
+class Solver(Side):
+    """A grandchild computes for 2 ms in each step."""
+
+    CODE = """
+import sys, time
+for line in sys.stdin:
+    until = time.process_time() + 0.002
+    while time.process_time() < until:
+        pass
+    print(flush=True)
+"""
+
+    def __init__(self):
+        super().__init__()
+        command = ["sh", "-c", '"$@"; true', "sh", sys.executable, "-S", "-c", self.CODE]
+        self.child = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+
+    def step(self, action):
+        print(file=self.child.stdin, flush=True)
+        self.child.stdout.readline()
+        return super().step(action)
+
+    def close(self):
+        self.child.communicate()
+
+
+class Drawn(Side):
+    """Renders in every step without being asked to."""
+
+    def render(self):
+        time.sleep(0.02)
+
+    def step(self, action):
+        self.render()
+        return super().step(action)
