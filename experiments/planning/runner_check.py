@@ -9,6 +9,7 @@ import math
 import re
 import tomllib
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -22,6 +23,7 @@ from experiments.planning.study import Study, StudyCell
 from experiments.planning.study_file import CELL_KEYS, nearest_name
 from experiments.running.progress import warn
 from prl.advice.problem import Problem
+from prl.advice.workload import replay_check_options
 from prl.errors import Error
 from prl.modes import MODES, PLACES, TABULAR
 from prl.options import given
@@ -103,6 +105,31 @@ def _warn_of_one_worker(cell: StudyCell, answer: Record) -> None:
         warn(f"{place_of(cell)} has only one worker: put {{workers}} into its name, or set workers")
 
 
+def _environment_of(cell: StudyCell) -> tuple[str, ...]:
+    return cell.option("env"), cell.option("env-arg"), cell.option("config")
+
+
+def with_replay_check(study: Study, profile: Profile, build: Build) -> Study:
+    """Warns of Python environments that fail the replay check or render. The page then has the warnings too."""
+    first_runs = _first_runs(study, profile, build)
+    answers: dict[tuple[str, ...], Record] = {}
+    # The run with the fewest workers comes first, since only one that mixes instances checks them side by side.
+    for cell, run in sorted(first_runs, key=lambda first: first[0].workers):
+        options = given(run.arguments)
+        if options.get("--env", "").startswith(("py:", "gym:")) and _environment_of(cell) not in answers:
+            with suppress(Refused):
+                answers[_environment_of(cell)] = ask_runner(build, [*run.arguments[1:], *replay_check_options(options)])
+    notes = []
+    for (name, *_), answer in answers.items():
+        for warning in filter(None, map(answer.get, ("replay_warning", "rendering_warning"))):
+            warn(f"{name or 'the study'}: {warning}")
+            notes.append(f"Warning about {name or 'the environment'}: {warning}.")
+    failed = {environment for environment, answer in answers.items() if answer.get("replay_warning")}
+    marked = [cell for cell, _ in first_runs if _environment_of(cell) in failed]
+    cells = (replace(cell, separate_instances=any(_stems_from(one, cell) for one in marked)) for cell in study.cells)
+    return replace(study, cells=tuple(cells), left_out=(*notes, *study.left_out))
+
+
 def _warn_of_growing_problems(study: Study) -> None:
     """Warns of strong scaling whose sizes depend on {workers}. The report finds other growth from the records."""
     places = {}
@@ -153,6 +180,7 @@ def checked(study: Study, profile: Profile, build: Build, records: Path) -> Stud
     first_runs = _first_runs(study, profile, build)
     if study.directory:
         _warn_of_growing_problems(study)
+        study = with_replay_check(study, profile, build)
     refused: dict[str, Refused] = {}
     warned_groups = set()
     for template in study.cells:

@@ -173,8 +173,15 @@ class Design:
         environments = self._probe.workload.environments
         cores = self._build.physical_cores
         blocking = blocking_share(self._probe.workload)
+        separates = self._probe.workload.separates_instances
+        if separates:
+            counts = [environments]
         modes = candidates(environments, cores, self._mpi_cores, counts, self._build.modes, steps_block=blocking > 0)
         modes = with_serial_batches(modes, self._probe.configuration)
+        if separates:
+            # Weak scaling and asynchronous modes would give each worker all of the serial run's environments.
+            modes = [mode for mode in modes if not (mode.weak or mode.sizes_per_worker)]
+            self.left_out.append("Only modes with a worker for each environment are compared with the serial run.")
         if takes_lag_correction(self._probe.configuration, given(words_of(self._probe.options))):
             modes = [replace(mode, corrects_lag=mode.form.overlaps) for mode in modes]
         if self._build.gpus and "--device" not in given(words_of(self._probe.options)):

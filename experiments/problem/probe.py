@@ -11,7 +11,7 @@ from experiments.planning.runner_check import EVALUATION_EPISODES, Refused, ask_
 from experiments.problem.short_budget import SlowProblem
 from experiments.problem.study_text import Options, options_of, words_of
 from prl.advice.problem import Budget, OutOfTime, Problem
-from prl.advice.workload import Workload, measure, steps_block
+from prl.advice.workload import Workload, measure, replay_check_options, steps_block
 from prl.errors import Error
 from prl.options import given
 from prl.records import Record
@@ -126,8 +126,9 @@ def _episode_seconds(record: Record, workload: Workload) -> float:
 def _profile(build: Build, options: Options, seconds: float) -> tuple[Record, float]:
     """The runner's profile, and the seconds that it took. Raises Refused and SlowProblem."""
     watch = Budget(seconds)
+    words = words_of(options)
     try:
-        return ask_runner(build, words_of(options), seconds), watch.used()
+        return ask_runner(build, [*words, *replay_check_options(given(words))], seconds), watch.used()
     except OutOfTime:
         raise SlowProblem({}, watch.used()) from None
 

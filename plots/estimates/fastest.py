@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from functools import partial
 
@@ -12,7 +13,7 @@ from plots.estimates.measured import Measured
 from plots.estimates.quantities import kind_of, quantity_of
 from plots.records import RecordSet
 from prl.measuring.estimates import DEVIATION_OF_SEEDS, FEWEST, PairedEstimate
-from prl.measuring.ranking import Settings, rank
+from prl.measuring.ranking import MIXES_INSTANCES, Settings, rank
 from prl.statistics import Estimate
 
 
@@ -39,6 +40,13 @@ def settings_of(records: RecordSet, cell: str) -> Settings:
     """A configuration's recorded settings. The plan gives the number of workers if the record lacks it."""
     workers = records.plan["cells"].get(cell, {}).get("workers", 1)
     return {"workers": workers, **next(iter(records.runs[cell].values())).get("configuration", {})}
+
+
+def mixing_instances(records: RecordSet, cells: Iterable[str]) -> dict[str, str]:
+    """The configurations that put instances into one process although their study forbids it, each with that reason."""
+    separate = [cell for cell in cells if records.plan["cells"].get(cell, {}).get("separate_instances")]
+    settings = {cell: settings_of(records, cell) for cell in separate}
+    return {cell: MIXES_INSTANCES for cell, own in settings.items() if own["workers"] < own.get("environments", 0)}
 
 
 def _qualifies(estimates: Estimates, declaration: Declaration, cell: str) -> bool:
@@ -85,7 +93,8 @@ def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
     baseline = _fastest_baseline(rows)
     by_subject = {row.subject: row for row in rows if row.baseline == baseline}
     modes = {cell: settings_of(estimates.records, cell) for cell in by_subject}
-    standings = rank(modes, baseline, partial(_lead, estimates, declaration))
+    barred = mixing_instances(estimates.records, [baseline, *modes])
+    standings = rank(modes, baseline, partial(_lead, estimates, declaration), barred)
     leaders = (standings.winner, *standings.tied)
     unbeaten = [cell for cell in by_subject if cell in leaders]
     best = max((by_subject[cell] for cell in unbeaten or by_subject), key=_gain)
@@ -100,7 +109,7 @@ def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
         tied=tuple(cell for cell in unbeaten if cell != best.subject),
         qualified=bool(qualified),
         winner=simplest if beats_each_rival else "",
-        baseline_is_beaten=bool(simplest) and baseline not in leaders,
+        baseline_is_beaten=bool(simplest) and baseline not in (*leaders, *barred),
         simplest=simplest,
         beaten=frozenset(second for _, second in standings.victories),
         ahead=standings.ahead or "",
