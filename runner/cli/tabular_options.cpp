@@ -25,7 +25,7 @@ void add_run_options(CLI::App& command, TabularOptions& o) {
   add_value(command, "--algorithm", o.algorithm, "NAME", "q-learning or sarsa");
   add_value(command, "--env", o.base.environment, "NAME", "a table of prl list; gym:ID; py:FILE:CALLABLE");
   add_value(command, "--preset", o.base.preset, "NAME", table_preset_help(kDefaultOfAgents))->default_str("");
-  add_value(command, "--steps", o.steps, kCount, "steps or sampled transitions of all workers [the preset's]");
+  add_value(command, "--steps", o.steps.given(), kCount, "steps or sampled transitions of all workers [the preset's]");
 }
 
 void add_mode_options(CLI::App& command, TabularOptions& o) {
@@ -66,9 +66,9 @@ void add_update_options(CLI::App& command, TabularOptions& o) {
   TabularAgentSetting& setting = o.base.setting;
   command.option_defaults()->group("Algorithm");
   add_value(command, "--gamma", setting.gamma, kReal, "discount, below 1");
-  add_value(command, "--step-size", o.step_size, "SCHEDULE",
+  add_value(command, "--step-size", o.step_size.given(), "SCHEDULE",
             "a constant, power:W (1/n^W by visits n), vanishing (power:2) or lingering (power:0.4)");
-  add_value(command, "--epsilon", o.epsilon, "SCHEDULE", "a constant; linear:A:B:P% or total:A:B:STEPS by the run's steps; linear:A:B:STEPS by one agent's");
+  add_value(command, "--epsilon", o.epsilon.given(), "SCHEDULE", "a constant; linear:A:B:P% or total:A:B:STEPS by the run's steps; linear:A:B:STEPS by one agent's");
   add_value(command, "--subsets", setting.subsets, kCount,
             "split the actions into N subsets, and take an update's maximum only within the action's subset; 1 is "
             "Q-learning");
