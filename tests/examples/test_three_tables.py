@@ -64,7 +64,7 @@ def test_it_trains_and_prints_all_three_tables(tmp_path, monkeypatch, capsys):
 def test_ctrl_c_starts_no_further_training(tmp_path):
     prl = tmp_path / "prl"
     prl.write_text(
-        '#!/bin/sh\necho >>$TMPDIR/calls\nfor record; do :; done\ncase $record in *n4.1.json) kill -INT 0;; esac\n'
+        "#!/bin/sh\necho >>$TMPDIR/calls\nfor record; do :; done\ncase $record in *n4.1.json) kill -INT 0;; esac\n"
         """echo '{"steps_per_second": 1e6, "configuration": {"seed": 1}}' >$record\n"""
     )
     prl.chmod(0o755)

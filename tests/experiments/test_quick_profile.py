@@ -32,6 +32,7 @@ from plots import difference, report
 from plots.estimates.measured import Measured
 from plots.pages import grid, quick
 from plots.pages.quick import REFERENCE
+from plots.records.archive import plan_in
 from prl.modes import value_of
 
 STUDIES = load_studies()
@@ -49,6 +50,12 @@ def planned_runs(cores):
     build = model_build(cores)
     studies = studies_of_profile(STUDIES, QUICK, cores)
     return [run for study in studies for stage in study.stages(PROFILE, build, StepCosts()) for run in stage.runs]
+
+
+def test_every_row_of_a_released_quick_run_is_still_planned():
+    planned = {run.cell.name for run in planned_runs(2)}
+    released = {run["cell"] for path in ROOT.glob("tests/released/*/quick.tar.xz") for run in plan_in(path)["runs"]}
+    assert released and released - planned == set()
 
 
 @pytest.mark.parametrize("cores", [1, 2, 6, 32, 96])

@@ -31,13 +31,21 @@ def test_only_the_listed_values_have_changed(tmp_path):
     }
 
 
-@pytest.mark.parametrize("records", ["quick.tar.xz", "long_training"])
-def test_the_runs_of_5e01ed61_keep_their_values_and_columns(tmp_path, monkeypatch, records):
+QUICK_RUNS = [(path.parent.name, "quick.tar.xz") for path in sorted(RELEASE.parent.glob("*/values.json.xz"))]
+
+
+@pytest.mark.parametrize(("commit", "records"), [*QUICK_RUNS, ("5e01ed61", "long_training")])
+def test_a_run_keeps_its_values_and_columns(tmp_path, monkeypatch, commit, records):
     monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)
-    release = RELEASE.with_name("5e01ed61")
+    release = RELEASE.with_name(commit)
     released = json.loads(lzma.decompress((release / "values.json.xz").read_bytes()))[records]
     write_report(release / records, tmp_path)
-    today = {row["id"]: row["value"] for row in read_json(tmp_path / "estimates.json")["estimates"]}
+    estimates = read_json(tmp_path / "estimates.json")["estimates"]
+    today = {row["id"]: row["value"] for row in estimates}
     assert released and released.keys() <= today.keys()
     assert {name for name, value in released.items() if today[name] != pytest.approx(value)} == set()
-    assert changed_headers(tmp_path, records, release.name) == {}
+    changed = changed_headers(tmp_path, records, commit)
+    # Every release writes this file only if a check fails.
+    if not any(row["faults"] for row in estimates):
+        changed.pop("report/failed_checks.csv", None)
+    assert changed == {}

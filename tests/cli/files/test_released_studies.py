@@ -1,7 +1,5 @@
 """The results that `prl reproduce` of earlier releases wrote are redrawn and resumed."""
 
-import json
-import lzma
 import shutil
 import tarfile
 
@@ -10,7 +8,6 @@ from program import ROOT, read_json, run
 from released_columns import changed_headers
 
 import prl
-from plots.report import write_report
 
 RELEASE = ROOT / "tests/released/96d99820"
 PROBLEM = "--env CartPole-v1 --hidden 8 --envs 4 --steps-per-round 128 --epochs 1 --steps 1280 --workers 2 --budget 1h"
@@ -87,17 +84,12 @@ def test_the_same_command_resumes_a_folder(tmp_path, name):
             assert record["parameters_digest"] == old[key]["parameters_digest"], key
 
 
-@pytest.mark.parametrize("release", ["74091d9e", "fdc62739"])
-def test_a_quick_run_keeps_its_values_and_columns(tmp_path, monkeypatch, release):
-    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)
-    records = RELEASE.with_name(release) / "quick.tar.xz"
-    released = json.loads(lzma.decompress(records.with_name("values.json.xz").read_bytes()))[records.name]
-    write_report(records, tmp_path)
-    today = {name: row["value"] for name, row in estimates_in(tmp_path).items()}
-    assert released and released.keys() <= today.keys()
-    assert {name for name, value in released.items() if today[name] != pytest.approx(value)} == set()
-    changed = changed_headers(tmp_path, records.name, release)
-    # Every release writes this file only if a check fails.
-    if not any(row["faults"] for row in estimates_in(tmp_path).values()):
-        changed.pop("report/failed_checks.csv", None)
-    assert changed == {}
+@pytest.mark.parametrize(("release", "only"), [("fdc62739", "my_algorithms.mine"), ("90f9ecc5", "algorithms.mine")])
+def test_a_study_named_like_one_of_the_suite_keeps_its_name_and_answers_to_both(tmp_path, release, only):
+    shutil.unpack_archive(RELEASE.with_name(release) / "own_study.tar.xz", tmp_path)
+    old = estimates_in(tmp_path)
+    for command in (f"reproduce --only {only}", f"report . --only {only}"):
+        (tmp_path / "estimates.json").unlink()
+        outcome = run([*command.split(), "--study", "algorithms.toml"], tmp_path)
+        assert outcome.status == 0, outcome.errors
+        assert old.keys() <= estimates_in(tmp_path).keys()
