@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import NoReturn
 
 from prl.launcher import stop_by_signals
+from prl.own_files import ForeignFileError
 
 
 def end_with(name: str, main: Callable[[], int], refusals: tuple[type[Exception], ...], kept: str) -> NoReturn:
@@ -18,7 +19,7 @@ def end_with(name: str, main: Callable[[], int], refusals: tuple[type[Exception]
     stop_by_signals()
     try:
         sys.exit(main())
-    except refusals as error:
+    except (ForeignFileError, *refusals) as error:
         print(f"{name}: {error}", file=sys.stderr)
         sys.exit(2)
     except OSError as error:

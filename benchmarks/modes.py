@@ -55,6 +55,7 @@ from prl.modes import PLACES as _PLACES
 from prl.modes import with_usual_names
 from prl.modes import Form as Form
 from prl.options import given as given_options
+from prl.own_files import check_own
 from prl.statistics import Estimate
 from prl.statistics import paired_ratio as paired_ratio
 
@@ -292,6 +293,9 @@ def main() -> int:
     print(f"modes: {len(chosen)} modes, {arguments.passes} launches each; a line follows every launch", flush=True)
     budget = arguments.budget if arguments.passes >= FEWEST_LAUNCHES else 0.0
     kept = arguments.output / "study"
+    check_own(arguments.output / "modes.json")
+    for name in ("modes.toml", "report.md", "records/plan.json"):
+        check_own(kept / name, kept / "records/plan.json")
     try:
         # Each call measures anew, and one that fails or is stopped leaves the earlier results.
         with tempfile.TemporaryDirectory() as folder:

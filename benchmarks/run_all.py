@@ -33,6 +33,7 @@ from benchmarks.speedup import summarise, with_serial_rows
 from benchmarks.summary_file import SUMMARY, write_summary
 from benchmarks.table import COLUMNS, render, short_name, speedup_sentence, was_not_run
 from experiments.running.freshness import write_json, write_whole
+from prl.own_files import ForeignFileError, check_own, is_own
 from prl.text_table import line_width
 
 if TYPE_CHECKING:
@@ -43,7 +44,7 @@ _TIMEOUT_SECONDS = 1800.0
 # Hundreds of rows, and those that start interpreters for one figure, run only where a filter asks for them.
 _BY_FILTER = re.compile(
     r"^(?!ppo/)[^/]+/round/|^gpu/|^ppo/round/gpu|/update/(lstm|masks)|/dict/|gym:(Taxi|CartPole)|/vector:|/module"
-    rf"|/round/.*{LARGE}|/step_cost/|^plain_ppo/|/floats:"
+    rf"|/round/.*{LARGE}|/step_cost/|^plain_ppo/|/floats:|^simulator/collect/"
 )
 _MIN_SECONDS = 0.1
 # The five modes have well over a hundred rows, and should take only a few minutes.
@@ -189,8 +190,18 @@ def stored_figure(samples: Path) -> bytes:
 def _write_pictures(pictures: dict[str, bytes], folder: Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     for file, picture in pictures.items():
+        check_own(folder / file)
         write_whole(folder / file, picture)
         _tell(f"speedup by algorithm and mode in {folder / file}")
+
+
+def _check_page_of_parts(folder: Path) -> None:
+    from benchmarks.parts.files import PAGE
+
+    figures = list(folder.glob("figures/parts-*.svg"))
+    for figure in figures:
+        check_own(figure)
+    check_own(folder / PAGE, folder / "parts.json", *figures)
 
 
 def _draw(samples: Path, folder: Path) -> None:
@@ -202,9 +213,12 @@ def _draw(samples: Path, folder: Path) -> None:
         with unpacked(samples) as files:
             has_rounds = (files / "training_round.json").exists()
             if (files / parts.SAMPLES).exists():
+                _check_page_of_parts(folder)
                 parts.write_page(json.loads((files / parts.SAMPLES).read_text(encoding="utf-8")), folder)
                 if not has_rounds:
                     return
+    except ForeignFileError:
+        raise
     except (ValueError, KeyError, TypeError) as error:
         raise BenchmarkError(f"{samples} has no readable {parts.SAMPLES} or training_round.json: {error}") from error
     pictures = stored_pictures(samples)
@@ -252,12 +266,18 @@ def run_selection(everything: list[Benchmark], arguments: argparse.Namespace) ->
     if arguments.time_limit is not None and not narrows:
         raise BenchmarkError(f"--time-limit needs a filter of at most {MOST_ROWS} rows, and no --repetitions")
     arguments.output.mkdir(parents=True, exist_ok=True)
-    (arguments.output / SUMMARY).unlink(missing_ok=True)
+    figures = ("benchmarks.svg", *_FILE_OF_PICTURE.values())
+    written = {*figures, *(f"{b.program.name}.json" for b in chosen)}
+    for name in ("parts.json", "limits.json") if arguments.filter == PARTS else sorted(written):
+        check_own(arguments.output / name)
+    if is_own(arguments.output / SUMMARY):
+        (arguments.output / SUMMARY).unlink()
     if arguments.filter == PARTS:
         from benchmarks.parts.files import measure
 
+        _check_page_of_parts(arguments.output)
         return measure(chosen, arguments)
-    for figure in ("benchmarks.svg", *_FILE_OF_PICTURE.values()):
+    for figure in figures:
         (arguments.output / figure).unlink(missing_ok=True)
     documents = []
     shares, watch = Shares(arguments.build), LoadWatch()

@@ -52,6 +52,7 @@ from experiments.machine.build import Build, BuildError, describe_build
 from experiments.running.freshness import write_json
 from prl import core_distance
 from prl.core_distance import CoreDistance
+from prl.own_files import check_own
 
 ROOT = Path(__file__).resolve().parent.parent
 SCHEMA_VERSION = 1
@@ -177,6 +178,8 @@ def main() -> int:
     setting = Setting(prl, build / "benchmarks", peer, arguments.quick, described.usable_cores, before)
     output = arguments.output / "quick" if arguments.quick else arguments.output
     check_programs(setting, groups)
+    for name in groups:
+        check_own(output / f"targets_{name}.json")
     output.mkdir(parents=True, exist_ok=True)
     targets: list[Target] = []
     failures = []

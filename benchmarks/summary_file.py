@@ -12,6 +12,7 @@ from typing import Any
 
 from benchmarks.repetitions import fastest
 from experiments.running.freshness import write_json
+from prl.own_files import is_own
 
 SUMMARY = "summary.json"
 
@@ -22,6 +23,9 @@ def write_summary(folder: Path, documents: Sequence[dict[str, Any]]) -> bool:
     measured = [result for result in results if not result.get("error_occurred")]
     if not measured:
         return False
+    if (folder / SUMMARY).exists() and not is_own(folder / SUMMARY):
+        print(f"bench: no summary is written, because {folder / SUMMARY} is not prl's")
+        return True
     rows = []
     for index, result in enumerate(measured):
         place = {"family_index": index, "per_family_instance_index": 0, "repetitions": 1, "repetition_index": 0}

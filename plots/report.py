@@ -23,8 +23,8 @@ from experiments.planning.comparison import Declaration
 from experiments.planning.own_functions import permitting
 from experiments.planning.quick import GRID_STUDY, is_in_grid, is_quick
 from experiments.planning.study import Study, load_study
+from experiments.planning.study_name import released_names
 from experiments.running.digest_check import check_digests
-from experiments.running.freshness import write_json
 from plots.verdicts.amendments import Amendments, amendments_of
 from plots.records.archive import plan_in, records_in, unpacked
 from plots.estimates.export import estimates_document
@@ -47,7 +47,7 @@ from plots.pages.unequal_cores import unequal_cores_note
 from plots.render.blocks import Block, Figure, FilesOnly, Paragraph, Table
 from plots.render.data import table_csv
 from plots.figures.drawing import figure_options
-from plots.render.files import Files, figure_and_table_files, footnoted_page_files, page_files, write_files
+from plots.render.files import Files, figure_and_table_files, footnoted_page_files, json_file, page_files, write_files
 from plots.render.formats import NOTHING
 from plots.render.processes import results_of_jobs
 from plots.render.terminal import WIDTH, blocks_for_terminal, render_table
@@ -174,9 +174,8 @@ def _write_all(
             files[name] = _files(material, "report", TITLE, overview + links, latex)[name]
     if not with_claims:
         files |= page_files("report", TITLE, _with_warning(material, without_empty_rows(overview)))
-    write_files(output, files)
-    write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
-    write_json(output / "verdicts.json", verdict_data(material, amendments))
+    files |= json_file("estimates", estimates_document(material.records, material.estimates))
+    write_files(output, files | json_file("verdicts", verdict_data(material, amendments)))
     stale = textwrap.fill(stale_text(material.records), WIDTH)
     if with_claims and not print_only and not print_claims:
         return screen_text(material, [_printed(material, [stale], output, ["report"])])
@@ -195,29 +194,33 @@ def _write_chosen(material: Material, output: Path, print_only: list[str], latex
     pages = {study.name: build_page(material, amendments, study) for study in material.studies}
     is_whole = pages.keys() == set(records.plan.get("only_studies", ()))
     grid = grid_page(records) if is_whole and GRID_STUDY in pages else []
+    files: Files = {}
     if grid:
         # A stored copy of this study exists for its grid, and the other groups keep their files.
         shown = with_stopwatch_link((block for block in grid if not isinstance(block, FilesOnly)), output / "studies")
         pages[GRID_STUDY] = StudyPage(shown, [*pages[GRID_STUDY].exported, *grid], grid[:1])
     elif GRID_STUDY in pages:
-        write_files(output, _grid_files(material, output, latex))
+        files = _grid_files(material, output, latex)
     written = {*pages, "../report", "../amendments"} if is_whole else set(pages)
+    if files:
+        written.add("../grid")
 
     def exists(page: str) -> bool:
         return page in written or (output / "studies" / f"{page}.html").resolve().is_file()
 
     pages = {name: replace(page, shown=relinked(page.shown, exists)) for name, page in pages.items()}
-    write_files(output, _study_files(material, pages, output, latex))
+    files |= _study_files(material, pages, output, latex)
     texts = [page_for_terminal(page.printed) for name, page in pages.items() if not print_only or name in print_only]
     if grid and (not print_only or GRID_STUDY in print_only):
         texts.append(blocks_for_terminal(screen_blocks(records)))
     if not is_whole:
+        write_files(output, files)
         return _printed(material, texts, output, [f"studies/{name}" for name in pages])
     if amendments:
-        write_files(output, _amendment_files(material, amendments))
+        files |= _amendment_files(material, amendments)
     blocks = _with_warning(material, first_page(records, {name: page.shown for name, page in pages.items()}))
-    write_files(output, page_files("report", material.studies[0].title, with_stopwatch_link(blocks, output)))
-    write_json(output / "estimates.json", estimates_document(records, material.estimates))
+    files |= page_files("report", material.studies[0].title, with_stopwatch_link(blocks, output))
+    write_files(output, files | json_file("estimates", estimates_document(records, material.estimates)))
     return _printed(material, texts, output, ["report"])
 
 
@@ -232,8 +235,7 @@ def _write_quick(folder: Path, output: Path, latex: bool) -> str:
     for page, title, blocks in (("report", quick.TITLE, first), ("grid", quick.SECOND_TITLE, second)):
         shown = with_stopwatch_link((block for block in blocks if not isinstance(block, FilesOnly)), output)
         files |= footnoted_page_files(page, title, _with_warning(material, shown))
-    write_files(output, files)
-    write_json(output / "estimates.json", estimates_document(material.records, material.estimates))
+    write_files(output, files | json_file("estimates", estimates_document(material.records, material.estimates)))
     sentences = [mismatch.sentence for mismatch in check.first_mismatches[:_PRINTED_MISMATCHES]]
     if others := check.first_mismatches[_PRINTED_MISMATCHES:]:
         sentences.append(f"The page names {len(others)} more with other parameters.")
@@ -305,8 +307,10 @@ def _run(options: argparse.Namespace) -> str:
 def _own_declarations(options: argparse.Namespace) -> list[Declaration]:
     if not options.study:
         return []
-    study = load_study(options.study.expanduser(), outside=True)
-    if study.name not in plan_in(options.records).get("studies", ()):
+    stored = plan_in(options.records).get("studies", ())
+    name = next((name for name in released_names(options.study) if name in stored), "")
+    study = load_study(options.study.expanduser(), outside=True, name=name)
+    if not name:
         raise ValueError(f"{options.study}: these records have no study named {study.name}")
     return study.declared_with_functions
 

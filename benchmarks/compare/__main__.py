@@ -19,7 +19,7 @@ from pathlib import Path
 
 from benchmarks.compare.entrants import PEERS
 from benchmarks.compare.groups import GROUPS, measure, measure_by_pass, read_measured
-from benchmarks.compare.report import report_blocks
+from benchmarks.compare.report import TITLE, report_blocks
 from benchmarks.compare.time_limit import share_time
 from benchmarks.ending import end_with
 from benchmarks.programs import BenchmarkError
@@ -29,6 +29,7 @@ from experiments.running.freshness import RecordError, write_whole
 from plots.records.archive import unpacked
 from plots.render.markdown import render_markdown
 from plots.render.terminal import render_table
+from prl.own_files import check_own
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 
@@ -117,10 +118,12 @@ def main(words: Sequence[str] | None = None) -> int:
     groups, peers = chosen("--only", arguments.only, GROUPS), chosen("--peers", arguments.peers, PEERS)
     output = arguments.output / "quick" if arguments.quick else arguments.output
     output.mkdir(parents=True, exist_ok=True)
+    report = output / "report.md"
+    if report.is_file() and not report.read_bytes().startswith(f"# {TITLE}\n".encode()):
+        check_own(report, *output.glob("*.*.json"))
     failures = [] if arguments.report_only else measure_all(arguments, groups, peers, output)
     with unpacked(output) as samples:
         measured = [read_measured(name, samples) for name in GROUPS]
-    report = output / "report.md"
     write_whole(report, render_markdown(report_blocks(measured)))
     for group in measured:
         if group.name in groups:

@@ -23,6 +23,7 @@ from prl import core_distance
 from prl.core_distance import CoreDistance
 from prl.interleave import control_rows
 from prl.measuring.control import control_text
+from prl.own_files import check_own
 
 KIND = "comparison"
 
@@ -90,6 +91,8 @@ def measure_by_pass(
         "build": build.build,
         "machine": build.machine,
     }
+
+    check_own(_file(output, name, peer))
 
     def write(taken: Sequence[Taken]) -> None:
         load, control = watch.load(), [[sample["rate"] for sample in one.samples] for one in taken if one.side == CONTROL]

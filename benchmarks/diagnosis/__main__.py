@@ -22,6 +22,7 @@ from pathlib import Path
 
 from benchmarks.diagnosis.cases import CURABLE, HEALTHY, PLANTED
 from benchmarks.diagnosis.planted import TIMED
+from benchmarks.ending import end_with
 from benchmarks.regress.revisions import tree_commit
 from prl.advice.answer import ratio_text
 from prl.advice.question import estimate
@@ -30,6 +31,7 @@ from prl.diagnosis.script import Script, scratch_folder
 from prl.measuring.estimates import speedup
 from prl.measuring.series import in_turns
 from prl.measuring.warm import WarmProgram
+from prl.own_files import check_own
 from prl.program import program
 from prl.records import Record
 from prl.watching import counters
@@ -113,7 +115,7 @@ def remedies() -> Iterator[Record]:
         yield {"script": name, "right": low <= gain["value"] <= high, "result": result, "race": raced, "applied": gain}
 
 
-def main() -> None:
+def main() -> int:
     parts = {part.__name__: part for part in (causes, overhead, remedies)}
     parser = argparse.ArgumentParser(prog="benchmarks.diagnosis", description=__doc__)
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
@@ -127,6 +129,7 @@ def main() -> None:
     os.environ["PYTHONPATH"] = os.pathsep.join(map(str, (ROOT, ROOT / "python")))
     commit = tree_commit()
     for name in options.parts or parts:
+        check_own(output / f"diagnosis_{name}.json")
         rows = []
         with tempfile.TemporaryDirectory() as folder:
             os.chdir(folder)
@@ -137,7 +140,8 @@ def main() -> None:
         text = json.dumps(rows).replace(f"{folder}/", "").replace(f"{ROOT}/", "")
         (output / f"diagnosis_{name}.json").write_text(text, encoding="utf-8")
         print(f"{name}: {sum(row['right'] for row in rows)} of {len(rows)} meet the criterion")
+    return 0
 
 
 if __name__ == "__main__":
-    main()
+    end_with("diagnosis", main, (), "parts that were finished are written")

@@ -33,6 +33,7 @@ from benchmarks.regress.untimed import compare_untimed
 from benchmarks.regress.verdicts import ACCEPTED, FAILED, Finding
 from experiments.machine.build import BuildError, describe_build
 from experiments.running.freshness import write_whole
+from prl.own_files import check_own
 
 
 class FailedRowsError(BenchmarkError):
@@ -183,6 +184,8 @@ def notes_of(
 
 def run_check(request: Request) -> bool:
     """Whether there is a regression. Raises BenchmarkError, for a row that failed only after the report is written."""
+    check_own(request.output / "record.json")
+    check_own(request.output / "report.md", request.output / "record.json")
     (request.output / "report.md").unlink(missing_ok=True)  # else the last check's would speak for one that fails
     check_history(request)
     if request.head is not None:

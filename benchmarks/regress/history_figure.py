@@ -26,6 +26,7 @@ from benchmarks.regress.history import FOLDER, read_history
 from benchmarks.table import SECONDS, time_text
 from experiments.running.freshness import write_whole
 from plots.figures.drawing import BLUE, GREY, style, svg_bytes
+from prl.own_files import ForeignFileError, check_own
 
 _COLUMNS = 3
 _PANEL_INCHES = (3.3, 1.62)  # labels included
@@ -145,6 +146,8 @@ def main() -> int:
     if arguments.output and not arguments.history:
         raise BenchmarkError("--output is one file: name its history with --history")
     for history in histories:
+        if not arguments.output:
+            check_own(history.with_suffix(".svg"))
         draw(history, arguments.output or history.with_suffix(".svg"))
     return 0
 
@@ -152,7 +155,7 @@ def main() -> int:
 if __name__ == "__main__":
     try:
         sys.exit(main())
-    except BenchmarkError as error:
+    except (BenchmarkError, ForeignFileError) as error:
         print(f"benchmark_history: {error}", file=sys.stderr)
         sys.exit(2)
     except OSError as error:

@@ -35,6 +35,7 @@ from benchmarks.regress.revisions import ROOT, check_out, commit_of, git
 from benchmarks.regress.selection import chosen, paired
 from benchmarks.regress.verdicts import FAILED
 from benchmarks.table import short_name
+from prl.own_files import check_own
 
 THRESHOLD = 0.1
 LEVELS = (10, 15, 25)
@@ -95,6 +96,7 @@ def checked_run(
     base = {"commit": commit}
     check = Check(base, {**base, "planted": planted} if planted else base, {"rounds": setting.rounds},
                   batches.first, batches.second, load=load.document(), regressions=batches.regressions)  # fmt: skip
+    check_own(output / f"{stem}_{number}.json")
     write_record(output / f"{stem}_{number}.json", check)
     return batches, load
 

@@ -20,6 +20,7 @@ from experiments.planning.task import Task
 from experiments.running.execution import Execution
 from experiments.running.freshness import read_run_record, write_whole
 from experiments.running.progress import Progress
+from prl.own_files import check_own
 
 FILE_NAME = "learning_rates.csv"
 RATES = (1e-5, 3e-5, 1e-4, 3e-4, 1e-3, 3e-3, 1e-2, 3e-2, 1e-1)
@@ -119,6 +120,7 @@ def _table(searches: list[_Search], commit: str) -> str:
 
 def tune_learning_rates(task: Task) -> None:
     """Prints the best rates and writes FILE_NAME. A later call reuses finished runs. Raises ValueError."""
+    check_own(task.output / FILE_NAME, task.records / "plan.tar.xz", *task.output.glob("tuning/*.json"))
     searches = _searches(task)
     execution = Execution(task.build, task.output / "tuning", trusts_estimates=False)
     execution.prepare()

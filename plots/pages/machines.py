@@ -10,7 +10,6 @@ from typing import Any
 
 from experiments.planning.quick import STOPWATCH_STUDY, is_quick
 from experiments.running.digest_check import check_digests
-from experiments.running.freshness import write_json
 from plots.estimates.estimates import FinalRecords
 from plots.estimates.export import estimates_document
 from plots.pages.chosen import chosen_studies, page_for_terminal, study_names
@@ -29,7 +28,7 @@ from plots.records import RecordSet, load_records
 from plots.records.archive import records_in, unpacked
 from plots.records.lazy_record import read_lazily
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
-from plots.render.files import figure_and_table_files, footnoted_page_files, write_files
+from plots.render.files import figure_and_table_files, footnoted_page_files, json_file, write_files
 from plots.render.formats import NOTHING, percent, whole, with_interval
 from plots.render.terminal import blocks_for_terminal
 from plots.render.text import literal, plain
@@ -201,10 +200,9 @@ def write_comparison(folders: Sequence[Path], output: Path, only: Sequence[str],
         blocks[1:1] = failures
         documents = {machine.folder: _estimates(machine.records) for machine in machines}
     warning = " ".join(_warnings(machines, workloads))
-    pages = footnoted_page_files(_PAGE, _TITLE, blocks)
-    write_files(output, pages | figure_and_table_files(_PAGE, blocks, latex, warning))
+    files_of_page = footnoted_page_files(_PAGE, _TITLE, blocks) | figure_and_table_files(_PAGE, blocks, latex, warning)
     # The output may be a result folder, which has an estimates.json of its own.
     for name, document in documents.items():
-        (output / f"{_PAGE}/{name}").mkdir(parents=True, exist_ok=True)
-        write_json(output / f"{_PAGE}/{name}/estimates.json", document)
+        files_of_page |= json_file(f"{_PAGE}/{name}/estimates", document)
+    write_files(output, files_of_page)
     return f"{_terminal_text(blocks)}\n\nreport: {output}/{_PAGE}.html, {output}/{_PAGE}.md"

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections import Counter
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 from experiments.running.freshness import write_whole
 from plots.figures.drawing import SvgWithPdf
@@ -15,6 +17,7 @@ from plots.render.footnote import ROUGH_NOTE, with_rough_marks
 from plots.render.html import render_html
 from plots.render.latex import render_latex
 from plots.render.markdown import FIGURE_FOLDER, render_markdown
+from prl.own_files import check_own, is_own
 
 Files = dict[str, str | bytes]
 
@@ -56,11 +59,25 @@ def figure_and_table_files(page: str, blocks: list[Block], latex: bool, warning:
     return files
 
 
+def json_file(name: str, document: dict[str, Any]) -> Files:
+    return {f"{name}.json": json.dumps(document, indent=1, sort_keys=True) + "\n"}
+
+
 def write_files(output: Path, files: Files) -> None:
-    """Raises ValueError for a name that leads out of the folder, since names may come from a plan."""
-    for name in files:
+    """Raises ValueError, and writes nothing, if a name belongs to a user's file or leads out of the folder."""
+    pages = list(filter(is_own, [*output.glob("*.html"), *output.glob("studies/*.html")]))
+    earlier_report = pages[0] if pages else output / "estimates.json"
+    for name, content in files.items():
+        path = output / name
         if ".." in Path(name).parts:
             raise ValueError(f"{name} is no name for a file of the report")
+        if not path.is_file() or path.read_bytes() == (content.encode() if isinstance(content, str) else content):
+            continue
+        if path.suffix in (".json", ".html", ".svg"):
+            check_own(path)
+        else:
+            companion = path.with_suffix(".html") if pages and path.suffix == ".md" else earlier_report
+            check_own(path, companion, output / "records/plan.tar.xz")  # Git has no HTML of a stored report.
     for name, content in files.items():
         (output / name).parent.mkdir(parents=True, exist_ok=True)
         write_whole(output / name, content)

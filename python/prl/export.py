@@ -15,6 +15,7 @@ from prl.errors import Error
 from prl.export_notes import notes_of
 from prl.network import Network
 from prl.output_file import check_output, write_output
+from prl.own_files import check_own
 from prl.policy_file import PolicyFile, read_policy_file
 from prl.stored_module import StoredTensor, state_dict_of
 from prl.suite_path import prefer_users_modules
@@ -96,6 +97,8 @@ def main(words: list[str]) -> int:
             f"policy = prl.load_policy(...) and call {writer}"
         )
     check_output(output, [options.policy])
+    if not options.output:
+        check_own(output)
     metadata = {"format": "pt", "prl": json.dumps(file.header)}
     try:
         if "table_states" in file.header:

@@ -17,6 +17,7 @@ from matplotlib.patches import Patch
 
 from prl.errors import Error
 from prl.output_file import check_output, write_output
+from prl.own_files import check_own
 from prl.records import Record, load_record, read_json
 from prl.seed_bands import draw_seeds, label_of, seed_groups
 
@@ -132,9 +133,8 @@ def _draw_timeline(axes: Axes, title: str, timeline: Timeline, until: float | No
 def main(words: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="prl plot", description=__doc__)
     parser.add_argument("files", nargs="+", type=Path, metavar="FILE", help="written by prl train --record or --trace")
-    parser.add_argument(
-        "--output", type=Path, default=Path("plot.png"), metavar="FILE", help=".png, .svg or .pdf [plot.png]"
-    )
+    default = Path("plot.png")
+    parser.add_argument("--output", type=Path, default=default, metavar="FILE", help=".png, .svg or .pdf [plot.png]")
     parser.add_argument("--x", choices=("steps", "seconds"), default="steps", help="axis of learning curves [steps]")
     parser.add_argument("--each-seed", action="store_true", help="a line for each record, and no median over seeds")
     parser.add_argument("--until", type=float, metavar="SECONDS", help="draw only the start of timelines")
@@ -145,6 +145,8 @@ def main(words: list[str]) -> int:
     if options.until is not None and not 0 < options.until < np.inf:
         raise Error("--until must be a positive number of seconds")
     check_output(options.output, options.files)
+    if options.output is default:
+        check_own(options.output)
     traces = {path: document for path in options.files if "traceEvents" in (document := read_json(path))}
     records = {path: load_record(path) for path in options.files if path not in traces}
     timelines = {path: _timeline(path, trace) for path, trace in traces.items()}

@@ -81,6 +81,10 @@ TrialResult result_from(const Json& json) {
   return result;
 }
 
+[[noreturn]] void refuse_users_file(const fs::path& path) {
+  throw UsageError(fmt::format("{} is not prl's and would be lost: move it, or give another --output", path.string()));
+}
+
 }  // namespace
 
 StudyFolder::StudyFolder(const fs::path& folder, const Json& plan, bool resume) : folder_(folder) {
@@ -96,6 +100,10 @@ StudyFolder::StudyFolder(const fs::path& folder, const Json& plan, bool resume) 
   if (there) {
     check_same_plan(folder, read_json(plan_file), plan);
   } else {
+    if (fs::exists(folder / "study.json")) refuse_users_file(folder / "study.json");
+    for (const auto& entry : fs::directory_iterator(folder / "trials")) {
+      if (entry.path().extension() == ".checkpoint") refuse_users_file(entry.path());
+    }
     write_file_atomically(plan_file, text_of(plan));
   }
 }
