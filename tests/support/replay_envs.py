@@ -69,6 +69,14 @@ class Loading(Days):
         return super().reset(**keywords)
 
 
+class Week(Days):
+    """Its episodes never end, so a play of the check has as many resets as the week has days."""
+
+    def step(self, action):
+        observation, day, *_ = super().step(action)
+        return observation, day % 7, False, False, {}
+
+
 class OwnSeed(Side):
     def __init__(self):
         super().__init__()

@@ -146,10 +146,12 @@ class ReplayCheck:
         _freeze_statistics(self._environment)
         self._steps = _first_play(self._player)
         self._rendering = rendering_warning(self._environment, self._player.step, description.image is not None)
-        self._again = self._replay(_SEED)
-        if self._again != self._steps:
-            # The very first reset may load the scene, and differ from all later ones, as in PyBullet's own tasks.
-            self._steps, self._again = self._again, self._replay(_SEED)
+        second = self._replay(_SEED)
+        if second == self._steps:
+            # A cycle of episodes, such as the days of a week, may just fit into a play. One more reset shifts it.
+            self._player.reset(_OTHER_SEED)
+        # The first play decides nothing, since the very first reset may load the scene, as in PyBullet's own tasks.
+        self._steps, self._again = second, self._replay(_SEED)
         if self._again != self._steps and not self._only_drifts():
             return "unrepeatable"
         starts = {step.checksum for step in self._steps if step.starts_episode}
