@@ -18,7 +18,7 @@ from experiments.machine.hosts import Host, find_hosts
 from experiments.planning.configuration import STOPWATCH
 from experiments.planning.profile import load_profile, profile_names
 from experiments.planning.quick import QUICK, measuring_seconds, studies_of_profile
-from experiments.planning.runner_check import checked, with_default_options
+from experiments.planning.runner_check import checked, with_default_options, with_replay_check
 from experiments.planning.study import ROOT, Study, check_distinct, load_studies, load_study
 from experiments.planning.study_file import nearest_name
 from experiments.planning.study_name import released_names
@@ -208,7 +208,9 @@ def _study_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ...]
     selected = {name.partition(".")[0] for name in options.only.replace(",", " ").split()}
     names = sorted(released_names(path), key=lambda name: name not in selected)
     defaults = [options.results / "studies" / name for name in names]
-    output = options.output or next((folder for folder in (path.parent, *defaults) if name_in(folder, path)), defaults[0])
+    output = options.output or next(
+        (folder for folder in (path.parent, *defaults) if name_in(folder, path)), defaults[0]
+    )
     study = replace(load_study(path, outside=True, name=name_in(output, path) or names[0]), hosts=hosts)
     return _with_study(replace(task, output=output.resolve()), study, options.only)
 
@@ -244,7 +246,9 @@ def _problem_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ..
         output.mkdir(parents=True, exist_ok=True)
         write_whole(path, text)
         print(f"{'extended' if earlier else 'wrote'} {path}, which you may edit")
-    return _with_study(task, study, options.only) if options.command else task
+    if options.command:
+        return _with_study(task, study, options.only)
+    return replace(task, studies=(with_replay_check(study, task.profile, task.build),))
 
 
 def _with_study(task: Task, study: Study, only: str) -> Task:

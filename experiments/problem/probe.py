@@ -10,6 +10,7 @@ from experiments.machine.build import Build
 from experiments.planning.runner_check import EVALUATION_EPISODES, Refused, ask_runner
 from experiments.problem.short_budget import SlowProblem
 from experiments.problem.study_text import Options, options_of, words_of
+from experiments.running.progress import warn
 from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.advice.workload import Workload, measure, replay_check_options, steps_block
 from prl.errors import Error
@@ -165,10 +166,13 @@ def probe(build: Build, options: Options, cores: int, budget: Budget, spare_seco
     before = budget.used()
     try:
         workload = measure(problem, budget, shorter or profile)
-    except OutOfTime:
+    except (OutOfTime, Error) as error:
+        # Instances that disturb each other may be why the serial run hung or failed.
+        if failure := profile.get("replay_warning"):
+            warn(failure)
+        if isinstance(error, Error):
+            raise Refused(error) from None
         raise SlowProblem(profile, profile_seconds, budget.used() - before) from None
-    except Error as error:
-        raise Refused(error) from None
     episode_seconds = None
     try:
         record = problem.launch(f"--rounds 1 --evaluate-every 0 --final-episodes {EVALUATION_EPISODES}", budget.left())

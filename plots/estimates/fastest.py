@@ -29,6 +29,7 @@ class Fastest:
     simplest: str = ""  # the unbeaten configuration to recommend, which may be the baseline
     beaten: frozenset[str] = frozenset()  # the configurations that a rival beats, which may include the baseline
     ahead: str = ""  # a subject that won every pair against the baseline, although the baseline is recommended
+    mixes_instances: bool = False  # whether a rival or the baseline shares a process among instances that must not
 
     @property
     def named(self) -> tuple[str, ...]:
@@ -43,7 +44,7 @@ def settings_of(records: RecordSet, cell: str) -> Settings:
 
 
 def mixing_instances(records: RecordSet, cells: Iterable[str]) -> dict[str, str]:
-    """The configurations that put instances into one process although their study forbids it, each with that reason."""
+    """The configurations that put instances into one process although they failed the replay check, with that reason."""
     separate = [cell for cell in cells if records.plan["cells"].get(cell, {}).get("separate_instances")]
     settings = {cell: settings_of(records, cell) for cell in separate}
     return {cell: MIXES_INSTANCES for cell, own in settings.items() if own["workers"] < own.get("environments", 0)}
@@ -93,8 +94,7 @@ def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
     baseline = _fastest_baseline(rows)
     by_subject = {row.subject: row for row in rows if row.baseline == baseline}
     modes = {cell: settings_of(estimates.records, cell) for cell in by_subject}
-    barred = mixing_instances(estimates.records, [baseline, *modes])
-    standings = rank(modes, baseline, partial(_lead, estimates, declaration), barred)
+    standings = rank(modes, baseline, partial(_lead, estimates, declaration))
     leaders = (standings.winner, *standings.tied)
     unbeaten = [cell for cell in by_subject if cell in leaders]
     best = max((by_subject[cell] for cell in unbeaten or by_subject), key=_gain)
@@ -109,8 +109,9 @@ def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
         tied=tuple(cell for cell in unbeaten if cell != best.subject),
         qualified=bool(qualified),
         winner=simplest if beats_each_rival else "",
-        baseline_is_beaten=bool(simplest) and baseline not in (*leaders, *barred),
+        baseline_is_beaten=bool(simplest) and baseline not in leaders,
         simplest=simplest,
         beaten=frozenset(second for _, second in standings.victories),
         ahead=standings.ahead or "",
+        mixes_instances=bool(mixing_instances(estimates.records, [baseline, *modes])),
     )

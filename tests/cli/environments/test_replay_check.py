@@ -4,9 +4,11 @@ import json
 from collections import Counter
 
 import pytest
-from program import ROOT, run, train
+from program import PRL, ROOT, run, train
 from scripted_advice import advise
 from workloads import MPI
+
+from experiments.reproduce import load_task, parse_arguments
 
 pytestmark = pytest.mark.preloaded("gymnasium")
 
@@ -36,6 +38,7 @@ def most_instances_in_a_process(folder):
         ("Side --env-arg world=file", "disturbed"),
         ("Loading", "passed"),
         ("Days", "unrepeatable"),
+        ("Week", "unrepeatable"),
         ("OwnSeed", "unrepeatable"),
         ("Compiled", "unrepeatable"),
         ("FixedSeed", "same-for-all-seeds"),
@@ -91,6 +94,20 @@ def test_advice_gives_each_instance_a_worker(tmp_path, monkeypatch):
     for row in (found["advised"], *found["this_machine"]["curve"], *found["other_machine"]["curve"]):
         assert row["workers"] == 2
     assert all(row["workers"] == row["environments"] for row in found["more_environments"])
+
+
+def test_generated_and_own_studies_note_the_failure(tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("experiments.problem.design.ask_runner", lambda *_: {})
+    options = f"--prl {PRL} {ONE_WORLD} --algorithm a2c --envs 3 --steps-per-round 48 --budget 1h --output out"
+    (written,) = load_task(parse_arguments(options.split())).studies
+    assert {cell.worker_counts for cell in written.cells if "{workers}" in cell.name} == {(3,)}
+    own = f'options = {{ env = "{ENVIRONMENTS}:Days", envs = 2 }}\ngroups.speed.cells.serial = {{}}'
+    (tmp_path / "own.toml").write_text(own)
+    (read,) = load_task(parse_arguments(f"--prl {PRL} --study own.toml --output own".split())).studies
+    assert capsys.readouterr().err.count("--replay-check") == 2
+    for study in (written, read):
+        assert all(cell.separate_instances for cell in study.cells) and "--replay-check" in study.left_out[0]
 
 
 @pytest.mark.preloaded(None)  # a preloaded interpreter is no descendant of prl
