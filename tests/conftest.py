@@ -73,6 +73,12 @@ def warned(monkeypatch):
 
 
 @pytest.fixture
+def no_drawing(monkeypatch):
+    """Figures take most of a report's time, and most tests look at its tables."""
+    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)
+
+
+@pytest.fixture
 def one_torch_thread():
     """PyTorch's threads spin while they wait for each other, which is slow beside other tests."""
     import torch

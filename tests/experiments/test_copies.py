@@ -4,7 +4,6 @@ import json
 from itertools import pairwise
 
 import pytest
-from matplotlib.figure import Figure
 from program import PRL
 
 from experiments import reproduce
@@ -82,8 +81,9 @@ def test_the_gain_compares_the_same_whole_turns_and_the_slowest_copy_sets_each_t
 
 
 @pytest.mark.parametrize("cores", [2, 3])
-def test_the_report_gives_the_gain_of_copies_with_cores_and_does_not_rank_them(records, tmp_path, monkeypatch, cores):
-    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+def test_the_report_gives_the_gain_of_copies_with_cores_and_does_not_rank_them(
+    records, tmp_path, monkeypatch, no_drawing, cores
+):
     monkeypatch.setattr(RecordSet, "usable_cores", cores)
     gain = QUANTITIES["copies_gain"](record_of(records, "copies")[1], record_of(records, "serial")[1])
     printed = " ".join(write_report(records, tmp_path).split())

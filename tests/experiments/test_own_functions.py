@@ -4,7 +4,6 @@ import csv
 import sys
 
 import pytest
-from matplotlib.figure import Figure
 from program import read_json, run
 
 from experiments.planning.study import load_study
@@ -58,9 +57,8 @@ columns = [
 
 
 @pytest.fixture(autouse=True)
-def fresh_imports(monkeypatch):
+def fresh_imports(monkeypatch, no_drawing):
     monkeypatch.setattr(sys, "path", list(sys.path))
-    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
     yield
     sys.modules.pop("own_metrics", None)
 

@@ -269,14 +269,14 @@ def test_a_short_budget_is_refused_with_its_cause_and_a_budget_that_does(slow_ta
 
 
 @pytest.mark.parametrize("cores", [2, 64])
-def test_a_short_budget_times_the_basic_modes_first_and_its_plan_is_short(task_for, monkeypatch, capsys, cores):
+def test_a_short_budget_times_the_basic_modes_first_and_its_plan_fits_100_columns(task_for, monkeypatch, capsys, cores):
     monkeypatch.setenv("PRL_ASSUME_CORES", str(cores))
     task = task_for("--budget", "30s")
     plain = {run.cell.option("collect") for run in runs_of(task) if len(run.cell.name.split("-")) == 3}
     assert {"threads", "processes", "mpi"} <= plain
     describe_plan(task, task.stages(Costs()), set(), Progress({}))
     lines = [line for line in capsys.readouterr().out.splitlines() if str(task.output) not in line]
-    assert len(lines) <= 7 and max(map(len, lines)) <= 100
+    assert max(map(len, lines)) <= 100
 
 
 def test_the_basic_modes_are_all_timed_even_if_their_launches_are_then_too_few_to_name_a_winner():

@@ -17,8 +17,7 @@ RELEASED = ROOT / "tests/released/4d877aed"
 
 
 @pytest.fixture
-def folder(tmp_path, monkeypatch):
-    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)
+def folder(tmp_path, no_drawing):
     # It has the name and the CPU of the folder that it copies.
     copy = tmp_path / RELEASED.name
     with unpacked(RELEASED / "records") as records:

@@ -5,7 +5,6 @@ import re
 from dataclasses import replace
 
 import pytest
-from matplotlib.figure import Figure
 from program import ROOT
 
 from plots import report
@@ -42,22 +41,20 @@ def without_runs(material, words):
     return replace(material, records=replace(material.records, runs=runs, missing=missing))
 
 
-def test_a_quick_run_without_the_headline_prints_the_grid_within_100_columns(tmp_path, monkeypatch):
-    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+def test_a_quick_run_without_the_headline_prints_the_grid_within_100_columns(tmp_path, no_drawing):
     printed = report.write_report(WITHOUT_HEADLINE, tmp_path).replace(str(tmp_path), "results/quick")
     lines = printed.splitlines()
     assert max(map(len, lines)) <= 100 and lines[-1].startswith("Passed")
     assert all(re.search(f"^{table}", printed, re.MULTILINE) for table in THREE_TABLES)
 
 
-def test_a_busy_machine_is_named_before_any_timing(material, tmp_path, monkeypatch):
+def test_a_busy_machine_is_named_before_any_timing(material, tmp_path, monkeypatch, no_drawing):
     runs = copy.deepcopy(material.records.runs)
     for replicates in runs.values():
         for run in replicates.values():
             run["other_load"] = 0.5
     busy = replace(material, records=replace(material.records, runs=runs))
     warning = load_warning(busy.records, runs)
-    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
     monkeypatch.setattr(quick, "quick_material", lambda _: busy)
     printed = " ".join(report.write_report(WITHOUT_HEADLINE, tmp_path).split())
     assert warning and printed.startswith(warning) and printed.count(warning) == 1

@@ -6,7 +6,6 @@ import re
 from dataclasses import replace
 
 import pytest
-from matplotlib.figure import Figure
 from program import ROOT
 
 from plots import report
@@ -20,13 +19,9 @@ from plots.pages.stopwatch import timed_trainings
 from plots.records import load_records
 from plots.render.footnote import ROUGH_NOTE
 
+pytestmark = pytest.mark.usefixtures("no_drawing")
 RUN = ROOT / "tests/released/74091d9e/quick.tar.xz"
 STOPWATCH = ROOT / "results/reference/stopwatch"
-
-
-@pytest.fixture(autouse=True)
-def without_drawing(monkeypatch):
-    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
 
 
 @pytest.fixture(scope="module")

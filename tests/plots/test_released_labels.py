@@ -54,10 +54,9 @@ def test_the_caveats_keep_their_labels_in_the_csv_file():
     assert first_column(table) == [grid.name(mode) for mode in labels]
 
 
-def test_the_scaling_curve_keeps_its_labels_in_the_csv_file(monkeypatch):
+def test_the_scaling_curve_keeps_its_labels_in_the_csv_file(monkeypatch, no_drawing):
     curves = {row.label: {2: TOO_FAST} for row in MODES if row.name in LABELS}
     monkeypatch.setattr(scaling_curve, "_curves", lambda _: curves)
-    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)
     records = SimpleNamespace(plan={"cells": {"workers.curve-serial": {"title": "task"}}})
     _, _, table, _ = scaling_curve.curve_blocks(records)
     assert first_column(table.data) == list(LABELS.values())

@@ -35,8 +35,7 @@ QUICK_RUNS = [(path.parent.name, "quick.tar.xz") for path in sorted(RELEASE.pare
 
 
 @pytest.mark.parametrize(("commit", "records"), [*QUICK_RUNS, ("5e01ed61", "long_training")])
-def test_a_run_keeps_its_values_and_columns(tmp_path, monkeypatch, commit, records):
-    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)
+def test_a_run_keeps_its_values_and_columns(tmp_path, no_drawing, commit, records):
     release = RELEASE.with_name(commit)
     released = json.loads(lzma.decompress((release / "values.json.xz").read_bytes()))[records]
     write_report(release / records, tmp_path)

@@ -15,7 +15,6 @@ from pathlib import Path
 import pytest
 from program import ROOT
 from markdown_it import MarkdownIt
-from matplotlib.figure import Figure as Drawing
 from small_task import REPORT_CELLS, execute_at_once, small_task
 
 from experiments import reference
@@ -62,12 +61,6 @@ def report(results: Path, tmp_path_factory: pytest.TempPathFactory) -> Report:
 def copied(results: Path, tmp_path: Path) -> Path:
     """The records, to be changed."""
     return Path(shutil.copytree(results / "records", tmp_path / "records"))
-
-
-@pytest.fixture
-def no_drawing(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Figures take most of a report's time, and most tests look at its tables."""
-    monkeypatch.setattr(Drawing, "savefig", lambda *_, **__: None)
 
 
 @pytest.fixture(scope="module")

@@ -61,8 +61,7 @@ def reference(formatted):
     return gather(REFERENCE / "records")
 
 
-def test_a_released_folder_opens_whole_and_is_judged_by_both_criteria(tmp_path, monkeypatch):
-    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+def test_a_released_folder_opens_whole_and_is_judged_by_both_criteria(tmp_path, no_drawing):
     with tarfile.open(f"{RELEASED}.tar.xz") as archive:
         names = archive.getnames()
     write_report(RELEASED, tmp_path)
@@ -204,8 +203,7 @@ def test_every_released_table_keeps_its_file_and_the_order_of_its_columns(redraw
         ("learning_at_scale", "results/reference/full-amd-epyc-avx2-2-cores/learning_at_scale/records"),
     ],
 )
-def test_the_tables_of_the_full_profile_keep_their_columns(tmp_path, monkeypatch, study, records):
-    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+def test_the_tables_of_the_full_profile_keep_their_columns(tmp_path, no_drawing, study, records):
     write_report(ROOT / records, tmp_path, only=[study])
     assert changed_headers(tmp_path, study) == {}
 
@@ -338,8 +336,7 @@ def test_speedups_that_moved_lie_outside_the_other_runs_interval(reference):
         assert share > 0 and widths.cells[1] == widths.cells[2]
 
 
-def test_every_page_warns_of_assumed_and_of_unequal_cores(tmp_path, monkeypatch):
-    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+def test_every_page_warns_of_assumed_and_of_unequal_cores(tmp_path, monkeypatch, no_drawing):
     material = gather(RELEASED)
     material.records.plan["machine"]["real_cores"] = 1
     material.records.plan["machine"]["cores_by_kind"] = [1, 1]

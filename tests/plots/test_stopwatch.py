@@ -5,7 +5,6 @@ import json
 import shutil
 
 import pytest
-from matplotlib.figure import Figure
 from program import PRL
 
 from experiments import reproduce
@@ -45,9 +44,8 @@ def runs_in(records):
 
 
 @pytest.fixture
-def redraw(measured, tmp_path, monkeypatch):
+def redraw(measured, tmp_path, no_drawing):
     """Each run's second evaluation is its first at the target, and ends at SECONDS, unless the run is to miss."""
-    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
 
     def redrawn(missing=()):
         records = shutil.copytree(measured, tmp_path / "records")

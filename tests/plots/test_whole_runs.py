@@ -7,7 +7,6 @@ import shutil
 from itertools import pairwise
 
 import pytest
-from matplotlib.figure import Figure
 from program import PRL
 
 from experiments import reproduce
@@ -47,9 +46,8 @@ def runs_in(records):
 
 
 @pytest.fixture
-def redraw(measured, tmp_path, monkeypatch):
+def redraw(measured, tmp_path, no_drawing):
     """Each run works for SECONDS, of which it collects for 60 %, learns for 25 % and evaluates for 10 %."""
-    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
 
     def redrawn(repetitions, change=lambda record: None, failed=""):
         records = shutil.copytree(measured, tmp_path / "records")
@@ -165,8 +163,7 @@ def test_rows_that_cannot_train_one_seed_in_turns_are_refused(tmp_path, old, new
         load_study(tmp_path / "timed.toml", outside=True, source=STUDY.replace(old, new))
 
 
-def test_a_row_names_an_option_that_only_the_baseline_has(measured, tmp_path, monkeypatch):
-    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
+def test_a_row_names_an_option_that_only_the_baseline_has(measured, tmp_path, no_drawing):
     records = shutil.copytree(measured, tmp_path / "records")
     plan = json.loads((records / "plan.json").read_text())
     plan["cells"]["timed.pole-serial"]["options"]["gamma"] = "0.5"

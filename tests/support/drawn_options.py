@@ -1,13 +1,12 @@
 """Random command lines of `prl train`, made of what `--help-all` and `prl list` say that the program has."""
 
 import functools
-import json
 import random
 import re
 import subprocess
 from dataclasses import dataclass
 
-from program import PRL, ROOT, environments_of
+from program import PRL, ROOT, environments_of, listed
 
 # By the type that the help gives an option. Choices list their own values, and any other type takes its example.
 VALUES = {
@@ -67,11 +66,6 @@ class Option:
     description: str
     values: list[str]
     algorithms: set[str]  # empty if all have it
-
-
-@functools.cache
-def listed():
-    return json.loads(subprocess.check_output([PRL, "list", "--json"]))
 
 
 def _values(name, kind, description):

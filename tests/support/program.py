@@ -264,13 +264,13 @@ def small(words: Sequence[str]) -> list[str]:
 
 
 @functools.cache
-def _listed() -> dict[str, Any]:
+def listed() -> dict[str, Any]:
     return json.loads(subprocess.check_output([PRL, "list", "--json"]))
 
 
 def presets_of(algorithm: str) -> list[dict[str, Any]]:
     """The algorithm's presets, for each built-in environment that it can train on."""
-    return [preset for preset in _listed()["presets"] if preset["algorithm"] == algorithm]
+    return [preset for preset in listed()["presets"] if preset["algorithm"] == algorithm]
 
 
 def environments_of(algorithm: str) -> list[str]:
@@ -288,8 +288,7 @@ def missing_gpu() -> str:
 def open_mpi_version() -> int:
     if missing_open_mpi(PRL):
         return 0
-    listed = json.loads(subprocess.check_output([PRL, "list", "--json"]))
-    return int(listed["build"]["libraries"]["mpi"].split(".")[0])
+    return int(listed()["build"]["libraries"]["mpi"].split(".")[0])
 
 
 def skip_without_open_mpi() -> None:

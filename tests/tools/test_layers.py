@@ -54,7 +54,7 @@ def test_a_moved_entry_point_runs():
     assert ended.returncode == 0 and b"--prl" in ended.stdout
 
 
-@pytest.mark.parametrize("release", ["f21396c9", "1ba96ee3", "6e872db0", "4d877aed", "96d99820", "fe86b803"])
+@pytest.mark.parametrize("release", sorted(folder.name for folder in ROOT.glob("tests/released/*/")))
 def test_every_released_header_is_there_or_forwarded(tmp_path, release):
     script = tmp_path / "forward.cmake"
     module = (ROOT / "cmake/ReleasedHeaders.cmake").read_text()

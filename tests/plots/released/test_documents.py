@@ -4,7 +4,6 @@ from dataclasses import replace
 from importlib import import_module
 
 import pytest
-from matplotlib.figure import Figure
 from program import ROOT
 
 from experiments.planning.study import study_named
@@ -13,15 +12,12 @@ from plots.render.blocks import Paragraph, Table
 from plots.verdicts import Kind
 from plots.verdicts.material import gather
 
+pytestmark = pytest.mark.usefixtures("no_drawing")
+
 
 @pytest.fixture(scope="module")
 def material():
     return gather(ROOT / "tests/released/f21396c9/records")
-
-
-@pytest.fixture(autouse=True)
-def no_files(monkeypatch):
-    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
 
 
 @pytest.mark.parametrize(("study", "table"), [("ppo", "D4.scaling"), ("reinforce", "D0.reinforce")])

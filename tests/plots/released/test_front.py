@@ -4,7 +4,6 @@ from dataclasses import replace
 from importlib import import_module
 
 import pytest
-from matplotlib.figure import Figure as Drawing
 
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import study_named
@@ -14,6 +13,7 @@ from plots.render.blocks import Paragraph, Table
 from plots.verdicts import Kind, Verdict
 from plots.verdicts.evidence import Judged
 
+pytestmark = pytest.mark.usefixtures("no_drawing")
 SERIAL = "whole_training.pendulum-serial"
 THREADS = "whole_training.pendulum-learner-threads-2"
 
@@ -21,11 +21,6 @@ THREADS = "whole_training.pendulum-learner-threads-2"
 @pytest.fixture(scope="module")
 def records(reference_records):
     return reference_records
-
-
-@pytest.fixture(autouse=True)
-def no_drawing(monkeypatch):
-    monkeypatch.setattr(Drawing, "savefig", lambda *_, **__: None)
 
 
 @pytest.mark.parametrize("name", ["whole_training", "workers", "learning_at_scale"])

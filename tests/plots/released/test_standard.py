@@ -17,15 +17,12 @@ from plots.records import load_records
 from plots.render.blocks import Paragraph, Table, all_blocks
 from plots.verdicts.rules import Rules
 
+pytestmark = pytest.mark.usefixtures("no_drawing")
+
 
 @pytest.fixture(scope="module")
 def records():
     return load_records(ROOT / "tests/released/4d877aed/records")
-
-
-@pytest.fixture(autouse=True)
-def no_drawing(monkeypatch):
-    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)
 
 
 @pytest.fixture(scope="module")

@@ -9,7 +9,6 @@ import numpy as np
 import pytest
 import synthetic
 from matplotlib.axes import Axes
-from matplotlib.figure import Figure as Drawing
 from program import ROOT
 
 from experiments.criteria.quantities import evaluation_steps
@@ -30,9 +29,8 @@ def stored():
 
 
 @pytest.fixture
-def page(stored, monkeypatch):
+def page(stored, no_drawing):
     """TRPO gets PPO's stored runs. Each takes SECONDS, of which it collects for 60 % and evaluates for 10 %."""
-    monkeypatch.setattr(Drawing, "savefig", lambda *_, **__: None)
 
     def built(change=lambda mode, record: None, gpus=()):
         build = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE | {"usable_cores": 2}, (), gpus=gpus)

@@ -25,7 +25,6 @@ from plots.studies import gpu as section
 from plots.studies.ppo.speed_tables import speed_rows
 
 STUDY = next(study for study in load_studies() if study.name == "gpu")
-EXPERIMENT = STUDY.experiment("D4.f2")
 NO_DEVICE = "no CUDA device: the driver sees no GPU"
 
 KERNELS = {

@@ -56,8 +56,7 @@ def test_lists_of_small_arrays_get_a_row_and_a_figure_in_the_answer(reference_re
     assert row.cells[2] in answered.finding
 
 
-def test_a_quick_table_has_steps_that_compute_if_its_largest_row_has_them(monkeypatch):
-    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda *_, **__: None)
+def test_a_quick_table_has_steps_that_compute_if_its_largest_row_has_them(no_drawing):
     material = quick.quick_material(ROOT / "tests/released/5e01ed61/quick.tar.xz")
     records = material.records
     records.plan["machine"]["physical_cores"] = 8
