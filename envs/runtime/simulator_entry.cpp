@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <mutex>
 #include <new>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -210,25 +211,43 @@ class SimulatorEntry final : public EnvironmentEntry {
     const EvaluationInstances plan = instances_;
     lock.unlock();
     const int wanted = std::min(episodes, plan.count > 0 ? plan.count : kEvaluationBatch);
+    const bool falls_back = plan.fallback > 0 && context_.backend.close_all;
+    // The user has asked for no more instances than the training had, and a constructor may wait for a free licence.
+    const bool replaces_training = plan.closes_training && plan.count > 0 && plan.count <= plan.fallback;
+    if (falls_back && replaces_training) context_.backend.close_all();
     try {
       return start_simulators(next_number_.fetch_add(wanted), wanted, stop);
     } catch (const EnvironmentError& error) {
-      if (plan.fallback == 0 || !context_.backend.close_all) throw;
+      if (!falls_back) throw;
       if (plan.closes_training) context_.backend.close_all();
-      const int fewer = std::min(wanted, plan.fallback);
-      EvaluationSimulators simulators = start_simulators(0, fewer, stop);
-      if (plan.count == 0 || fewer < wanted) warn_of_fewer_instances(wanted, fewer, error.what());
+      EvaluationSimulators simulators = start_while_possible(std::min(wanted, plan.fallback), stop);
+      warn_of_reused_numbers(wanted, simulators.size(), error.what());
       return simulators;
     }
   }
 
-  void warn_of_fewer_instances(int wanted, int fewer, const std::string& error) const {
+  // Each instance has an interpreter of its own, so that the first failure leaves the earlier ones running.
+  EvaluationSimulators start_while_possible(int instances, const std::atomic<bool>& stop) const {
+    EvaluationSimulators simulators;
+    try {
+      for (int number = 0; number < instances; ++number) simulators.push_back(context_.backend.start(number, 1, stop));
+    } catch (const EnvironmentError& error) {
+      // The host names this option if the factory may count from 0. The instances would then lack its first number.
+      const bool may_be_shifted = std::string_view(error.what()).find("--worker-index-base") != std::string_view::npos;
+      if (simulators.empty() || may_be_shifted) throw;
+    }
+    return simulators;
+  }
+
+  void warn_of_reused_numbers(int wanted, std::size_t made, const std::string& error) const {
     const std::string cause = error.substr(0, error.find_first_of(";\n"));
     warnings()->raise(
         WarningKind::kFewerInstances,
-        fmt::format("the evaluation could not make {0} new instances ({2:.200}), so it uses {1}, numbered "
-                    "as in training: give --evaluation-envs {1} to choose that",
-                    wanted, fewer, cause));
+        fmt::format("the evaluation could not make {0} new instances ({2:.150}), so it uses {1}, numbered as in "
+                    "training. If the factory takes that number, the returns cover only the first {1} numbers, and "
+                    "files named by number, such as logs, are opened again and may be overwritten. If the machine "
+                    "allows no more instances, give --evaluation-envs {1}",
+                    wanted, made, cause));
   }
 
   // Each thread starts one simulator at a time: simultaneous imports on one core would use up each other's time-out.

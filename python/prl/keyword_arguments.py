@@ -32,7 +32,7 @@ def _plain(value: Any) -> Any:
 
 def _is_large_array(value: Any) -> bool:
     is_array = type(value).__module__ == "numpy" and type(value).__name__ in ("ndarray", "memmap")
-    return is_array and value.dtype.kind in "biuf" and value.size > LONGEST_ARGUMENT
+    return is_array and value.dtype.kind in "biufmMV" and not value.dtype.hasobject and value.size > LONGEST_ARGUMENT
 
 
 def _json_pieces(array: Any) -> Iterator[str]:

@@ -70,7 +70,8 @@ def _environment_arguments(given: Any, folder: str, environment: dict[str, str],
         if megabytes >= _MOST_COPIED_MEGABYTES:
             warnings.append(
                 f"every instance gets its own copy of at least {megabytes} MB of env_arg: give large data as "
-                "contiguous NumPy arrays, which instances share, or let a factory such as lambda: MyEnv(data) hold it"
+                f"NumPy arrays of at least {pickled.LARGE_BYTES:,} bytes each and without Python objects, which "
+                "instances share, or let a factory such as lambda: MyEnv(data) hold it"
             )
     return [f"--env-arg={text}" for text in texts]
 

@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "envs/runtime/simulator_entry.hpp"
 #include "runner/cli/add_option.hpp"
 
 namespace prl {
@@ -40,8 +41,7 @@ void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
                           {{"auto", "auto"}, {"next-step", "next-step"}, {"same-step", "same-step"}},
                           "when a vector environment restarts an episode that has ended [what it declares]");
   add_value(command, "--evaluation-instances", options.evaluation_instances, "N",
-            "how many of an evaluation's instances of a Python environment may share an interpreter; 0 for as many "
-            "as in training");
+            "how many of the --evaluation-envs may share one Python interpreter; 0 for as many as in training");
   const char* const replay_check = std::getenv("PRL_REPLAY_CHECK");
   options.replay_check = replay_check == nullptr || std::string_view(replay_check) != "false";
   add_value(command, "--replay-check", options.replay_check, "true|false",
@@ -51,7 +51,8 @@ void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
   add_choice<int>(command, "--worker-index-base", options.worker_index_base, {{"0", 0}, {"1", 1}},
                   "whether a factory's worker_index, rank or idx counts the training's instances from 0 or from 1 [1]");
   add_value(command, "--evaluation-envs", options.evaluation_envs, "N",
-            "how many instances of a Python environment play an evaluation's episodes; 0 for 8");
+            "how many instances of a Python environment an evaluation makes, as --envs says for the training")
+      ->default_str(std::to_string(kEvaluationBatch));
 }
 
 }  // namespace prl

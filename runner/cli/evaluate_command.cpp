@@ -71,8 +71,8 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
     // Rendering gets no warning here, since people watch their evaluations.
     if (!replayed.failure.empty()) print_warning(replayed.failure);
     if (given.evaluation_instances > 0) entry->set_evaluation_batch(given.evaluation_instances);
-    // One interpreter of the training has held that many instances, so this machine is likely to allow them.
-    set_evaluation_instances(*entry, {given.evaluation_envs, options.workers == 1 ? given.evaluation_instances : 0});
+    // A policy does not say how many instances its training had, so a single worker keeps as many as it can make.
+    set_evaluation_instances(*entry, {given.evaluation_envs, options.workers == 1 ? options.episodes : 0});
     for (const std::string& warning : entry->info().warnings) print_warning(warning);
   }
   for (const std::string& warning : space.check(entry->info(), "the policy")) print_warning(warning);

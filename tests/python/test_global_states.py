@@ -91,7 +91,7 @@ def test_an_unknown_layout_falls_back_to_the_public_functions(monkeypatch, lost,
     assert_instances_are_isolated(lambda: (np.random.normal(), random.gauss(0, 1)))
 
 
-@pytest.mark.filterwarnings("ignore:get_state and legacy")
+@pytest.mark.filterwarnings("error")
 @pytest.mark.parametrize("before_check", [False, True])
 def test_another_kind_of_global_generator_is_isolated_too(before_check):
     if not before_check:

@@ -35,6 +35,27 @@ def test_instances_share_large_arrays_and_may_change_their_own(tmp_path, monkeyp
         assert np.array_equal(copy["odd"], given["odd"])
 
 
+@pytest.mark.parametrize(
+    "arrays_of",
+    [
+        lambda numbers: np.split(numbers, 1000),
+        lambda numbers: [numbers.astype("datetime64[s]").reshape(-1, 5).T],
+        lambda numbers: [numbers.view([("day", "datetime64[D]"), ("price", "i8")]).view(np.recarray)],
+        lambda numbers: [numbers.reshape(-1, 4)[:, 1:]],
+    ],
+    ids=["small", "dates", "records", "slice"],
+)
+def test_every_array_without_objects_is_shared(tmp_path, monkeypatch, arrays_of):
+    given = arrays_of(np.arange(1_000_000))
+    monkeypatch.setenv(pickled.ARGUMENTS_VARIABLE, str(tmp_path / "arguments"))
+    pickled.write(given, str(tmp_path / "arguments"))
+    copies, peak = peak_bytes(pickled.arguments)
+    assert peak < 2e6
+    for copy, array in zip(copies, given, strict=True):
+        assert type(copy) is type(array) and copy.dtype == array.dtype and np.array_equal(copy, array)
+        assert copy.flags.writeable and copy.flags.aligned
+
+
 @pytest.mark.parametrize("shape", [(100_001,), (25_001, 4), (2, 100_001), (1, 3, 40_000)])
 def test_the_label_of_a_large_array_is_the_hash_of_its_json_text(shape):
     array = np.random.default_rng(0).integers(0, 9, shape)
@@ -57,7 +78,7 @@ def test_large_data_that_is_copied_gets_a_warning(tmp_path, monkeypatch, data, w
 
 
 SCRIPT = """
-import dataclasses, multiprocessing, sys
+import dataclasses, functools, multiprocessing, sys
 import gymnasium, prl
 from instance_envs import Paid
 
@@ -73,22 +94,34 @@ def double(number):
 
 class Pooled(Paid):
     def __init__(self, method, given):
-        with multiprocessing.get_context(method).Pool(1) as pool:
-            self.pay = pool.apply(given, [pool.apply(square, [Job(3)]).number])
+        # The second instance gets a copy of `given` that is newer than the pool.
+        pool = Pooled.pool = getattr(Pooled, "pool", None) or multiprocessing.get_context(method).Pool(1)
+        self.pay = pool.apply(given, [pool.apply(square, [Job(3)]).number])
 
 method, how = sys.argv[1:]
+if how == "cached":
+    double = functools.cache(double)
 gymnasium.register("Pooled-v0", Pooled)
-record = prl.train(env=Pooled if how == "class" else "gym:Pooled-v0", env_arg={"method": method, "given": double},
+record = prl.train(env="gym:Pooled-v0" if how == "id" else Pooled, env_arg={"method": method, "given": double},
                    envs=2, steps_per_round=64, rounds=1, hidden=[8], env_timeout=20)
 print(record["curve"][0]["training_return"])
 """
 
 
-@pytest.mark.parametrize(("method", "how"), [("fork", "class"), ("spawn", "class"), ("fork", "id")])
-def test_a_pool_takes_the_functions_and_classes_of_the_script(tmp_path, method, how):
+def run_script(tmp_path, method, how):
     (tmp_path / "script.py").write_text(SCRIPT)
     variables = {"PRL_PROGRAM": str(PRL), "PYTHONPATH": f"{ROOT}/python:{ROOT}/tests/support"}
     command = [sys.executable, "script.py", method, how]
-    done = subprocess.run(command, cwd=tmp_path, env=os.environ | variables, capture_output=True, text=True)
+    return subprocess.run(command, cwd=tmp_path, env=os.environ | variables, capture_output=True, text=True)
+
+
+def test_a_name_that_only_the_script_has_gets_advice(tmp_path):
+    done = run_script(tmp_path, "fork", "cached")
+    assert done.returncode == 1 and "into a module" in done.stderr
+
+
+@pytest.mark.parametrize(("method", "how"), [("fork", "class"), ("spawn", "class"), ("fork", "id")])
+def test_a_pool_takes_the_functions_and_classes_of_the_script(tmp_path, method, how):
+    done = run_script(tmp_path, method, how)
     assert done.returncode == 0, done.stderr
     assert float(done.stdout.split()[-1]) == 4 * 2 * 3**2

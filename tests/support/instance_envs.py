@@ -1,5 +1,6 @@
 """Environments whose instances are numbered, scarce or slow to close, or whose last steps are unusual."""
 
+import fcntl
 import os
 import socket
 import time
@@ -40,6 +41,18 @@ def ranked(rank):
     return Paid([1, 10, 100, 1000][rank])
 
 
+def defaulted(rank=0):
+    return ranked(rank)
+
+
+class Queued(Paid):
+    """Waits for the working folder's one licence, which is held until the process ends."""
+
+    def __init__(self):
+        super().__init__()
+        fcntl.flock(os.open("licence", os.O_CREAT), fcntl.LOCK_EX)
+
+
 class Licensed(Paid):
     """The working folder has one licence, which is held until the process ends."""
 
@@ -67,6 +80,7 @@ class SlowToClose(Paid):
 
 
 LAST = {"valid": np.ones(2, np.float32), "nan": np.full(2, np.nan, np.float32), "none": None, "short": np.ones(1)}
+LAST |= {"huge": np.full(2, 3e38, np.float32), "nothing": None}
 
 
 class Ends(Paid):
@@ -90,6 +104,7 @@ class Pair:
     possible_agents = ("a", "b")
 
     def __init__(self, last):
+        self.last = last
         self.games = {agent: Ends(last) for agent in self.possible_agents}
 
     def observation_space(self, agent):
@@ -105,4 +120,5 @@ class Pair:
     def step(self, actions):
         results = {agent: self.games[agent].step(action) for agent, action in actions.items()}
         self.agents = [agent for agent, result in results.items() if not result[2]]
-        return tuple({agent: result[part] for agent, result in results.items()} for part in range(5))
+        observations, *rest = ({agent: result[part] for agent, result in results.items()} for part in range(5))
+        return None if self.last == "nothing" and not self.agents else observations, *rest

@@ -27,7 +27,7 @@ def explain(error: BaseException) -> str:
     cause = f"{type(error).__name__}: {error}".splitlines()[0]
     if isinstance(error, ImportError):
         cause += f" (in {sys.executable}; install it there, or choose another interpreter with --python)"
-    if isinstance(error, (pickle.PickleError, AttributeError)) and "__main__" in cause:
+    if isinstance(error, (pickle.PickleError, AttributeError)) and ("__main__" in cause or "spawned_main" in cause):
         cause += " (workers do not run your script: move what is named here into a module, and import it from there)"
     own = (os.path.dirname(__file__), os.path.dirname(importlib.__file__), "<frozen importlib")
     frames = error.__traceback__

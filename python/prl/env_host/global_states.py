@@ -21,7 +21,7 @@ class PublicCopier:
     """Uses only the modules' public functions."""
 
     def save(self) -> States:
-        return random.getstate(), np.random.get_state()
+        return random.getstate(), np.random.get_state(legacy=False)
 
     def restore(self, states: States) -> None:
         random.setstate(states[0])

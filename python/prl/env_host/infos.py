@@ -70,7 +70,7 @@ class EarlierInfoWatch:
                 self.left = 0
                 warn(
                     Kind.EARLIER_INFO,
-                    f"--log-info: {key!r} was 0 in an episode's last step and not in an earlier one, and only the last "
+                    f"--log-info: {key!r} was non-zero during an episode but 0 in its last step, and only the last "
                     "step counts: for a sum or for 'at any step', let a wrapper put the running sum or maximum in info",
                 )
         if ended:

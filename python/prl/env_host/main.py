@@ -138,8 +138,12 @@ def _host(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
     closing.callback(_tell_limit, setting.close_seconds)  # for the interpreter's exit, which comes last
     for index in range(first, first + count):
         answer("P" + advice_if_failing(factory, setting, index))
-        with seeding.constructing(index):
-            made = factory.single(factory.call(index)) if environments else factory.first(index, count)
+        try:
+            with seeding.constructing(index):
+                made = factory.single(factory.call(index)) if environments else factory.first(index, count)
+        except LookupError:
+            answer("P" + advice_if_failing(factory, setting, index, may_be_scarce=False))
+            raise
         answer("P")
         if is_vector(made):
             remake = (lambda seeds: factory.call(first, num_envs=count, seed=seeds)) if factory.takes("seed") else None

@@ -5,14 +5,20 @@ from __future__ import annotations
 from prl.env_host.loading import INDEX, Factory
 from prl.env_host.setting import Setting
 
+_FEWER = "; fewer --envs or --evaluation-envs need fewer numbers"
 _ONE_AT_A_TIME = (
-    "if only one can run at a time, train with --envs 1 and without --evaluate-every, and evaluate with "
-    "--evaluation-envs 1; if a process can hold only one, give as many --workers as --envs"
+    "; if a process can hold only one, give as many --workers as --envs; if the machine allows only one, give "
+    "--envs 1 --evaluation-envs 1 and omit --evaluate-every"
 )
 
 
 def base_warnings(factory: Factory, setting: Setting) -> tuple[str, ...]:
     """Other libraries count `rank` or `idx` from 0, so code that names such a parameter is likely to expect that."""
+    if setting.index_base is not None and not factory.takes_index():
+        return (
+            f"--worker-index-base changes no argument of the factory: give it a parameter {INDEX}, or a rank or idx "
+            "that has no default and no --env-arg",
+        )
     borrowed = [name for name in factory.index_parameters() if name != INDEX]
     if not borrowed or setting.index_base is not None:
         return ()
@@ -22,16 +28,14 @@ def base_warnings(factory: Factory, setting: Setting) -> tuple[str, ...]:
     )
 
 
-def advice_if_failing(factory: Factory, setting: Setting, index: int) -> str:
+def advice_if_failing(factory: Factory, setting: Setting, index: int, may_be_scarce: bool = True) -> str:
     """What prl appends to the error if the constructor of that instance raises, crashes or hangs."""
     parameters = factory.index_parameters()
     if not parameters:
         own_port = f"if each needs its own port or file, give the factory a parameter {INDEX}"
-        return f"; an earlier instance could be made: {own_port}; {_ONE_AT_A_TIME}" if setting.described else ""
+        return f"; an earlier instance could be made: {own_port}{_ONE_AT_A_TIME}" if setting.described else ""
     if index == 0 and not setting.described:
         return ""
-    base = "0" if setting.index_base == 0 else "1, or from 0 with --worker-index-base 0"
-    return (
-        f"; its {parameters[0]} was {index}: the {INDEX} of training instances counts from {base}, evaluations get "
-        f"the next --evaluation-envs numbers, and --first-worker-index and prl tune shift all; {_ONE_AT_A_TIME}"
-    )
+    # envs/runtime/simulator_entry.cpp looks for this option's name.
+    from_zero = "; give --worker-index-base 0 if the factory counts from 0" if setting.index_base is None else ""
+    return f"{from_zero}; its {parameters[0]} was {index}{_ONE_AT_A_TIME if may_be_scarce else _FEWER}"

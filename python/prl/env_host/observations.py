@@ -18,6 +18,8 @@ from prl.env_host.tensors import host_array
 from prl.errors import MEASURE_OWN_TRAINER
 
 Writer = Callable[[Any], None]
+# Larger values overflow in training (envs/runtime/scale_watch.cpp).
+LARGEST_USABLE = 1e17
 
 
 def flat_size(space: Any) -> int:

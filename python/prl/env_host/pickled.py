@@ -18,17 +18,17 @@ SOURCE = "prl.env_host.pickled"
 VARIABLE = "PRL_PICKLED_ENV"
 ARGUMENTS_VARIABLE = "PRL_PICKLED_ARGUMENTS"
 # Arrays from this size on lie in a second file, each behind a header of _ALIGNMENT bytes with its size.
-_LARGE_BYTES = 1 << 20
+LARGE_BYTES = 1 << 10
 _ALIGNMENT = 64
 # A mapping keeps a file open, and a process may often have no more than 1,024.
-_MOST_MAPPINGS = 256
+_MOST_MAPPINGS, _LEAST_MAPPED_BYTES = 256, 1 << 20
 _mappings = itertools.count()
 
 
 def _set_aside(arrays: BinaryIO, buffer: pickle.PickleBuffer) -> bool:
     """Writes a large array to `arrays`. Returns whether the array stays in the pickle instead."""
     data = buffer.raw()
-    if data.nbytes < _LARGE_BYTES:
+    if data.nbytes < LARGE_BYTES:
         return True
     arrays.write(data.nbytes.to_bytes(_ALIGNMENT, "little"))
     arrays.write(data)
@@ -39,7 +39,7 @@ def _set_aside(arrays: BinaryIO, buffer: pickle.PickleBuffer) -> bool:
 def _large_arrays(path: str) -> Iterator[memoryview]:
     """Maps the arrays copy-on-write, so all instances share their memory and each may still change its own."""
     with open(f"{path}.arrays", "rb") as file:
-        may_map = next(_mappings) < _MOST_MAPPINGS
+        may_map = os.path.getsize(file.name) >= _LEAST_MAPPED_BYTES and next(_mappings) < _MOST_MAPPINGS
         rest = memoryview(mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_COPY) if may_map else bytearray(file.read()))
     while rest:
         end = _ALIGNMENT + int.from_bytes(rest[:_ALIGNMENT], "little")
@@ -50,10 +50,20 @@ def _large_arrays(path: str) -> Iterator[memoryview]:
 def write(factory: Any, path: str) -> None:
     """Pickles the object with this interpreter's search path, on which the modules that it refers to lie."""
     import cloudpickle
+    import numpy as np
+
+    class Pickler(cloudpickle.Pickler):  # type: ignore[misc]
+        def reducer_override(self, value: Any) -> Any:
+            is_array = type(value) in (np.ndarray, np.recarray, np.memmap) and not value.dtype.hasobject
+            if not is_array or value.nbytes < LARGE_BYTES or type(value.__reduce_ex__(5)[1][0]) is pickle.PickleBuffer:
+                return super().reducer_override(value)
+            # NumPy offers no buffer of dates, of slices with gaps or of subclasses, but it does of their raw bytes.
+            raw = np.array(value, order="A").view(f"V{value.itemsize}")
+            return np.ndarray.view, (raw, value.dtype, type(value))
 
     with open(path, "wb") as file, open(f"{path}.arrays", "wb") as arrays:
         pickle.dump(([os.path.abspath(folder) for folder in sys.path], sys.version_info[:2]), file)
-        cloudpickle.dump(factory, file, 5, functools.partial(_set_aside, arrays))
+        Pickler(file, 5, functools.partial(_set_aside, arrays)).dump(factory)
 
 
 def read(path: str, what: str, remedy: str) -> Any:

@@ -22,6 +22,15 @@ def take_over_main() -> None:
     """Lets load() add names to `__main__`. A script of another trainer loads objects too, and keeps its own names."""
     global _owns_main
     _owns_main = True
+    vars(sys.modules["__main__"]).setdefault("__getattr__", original_of)
+
+
+def original_of(name: str) -> Any:
+    """The function that this name is a copy of. A pool may have been started before the copy was loaded."""
+    names, original = vars(sys.modules["__main__"]), name.partition(COPY_MARK)[0]
+    if original not in names:
+        raise AttributeError(f"module '__main__' has no attribute {name!r}")
+    return names[original]
 
 
 def _publish(defined: Any) -> None:

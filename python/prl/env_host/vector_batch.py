@@ -23,7 +23,7 @@ from prl.env_host.infos import EarlierInfoWatch, number_of
 from prl.env_host.inspection import LARGEST_INT, Inspection
 from prl.env_host.masks import LateMaskWatch, mask_in, mask_method
 from prl.env_host.members import Splitter, member
-from prl.env_host.observations import Writer, writer_of
+from prl.env_host.observations import LARGEST_USABLE, Writer, writer_of
 from prl.env_host.setting import Setting
 from prl.env_host.shared_batch import (
     GAME_GOES_ON,
@@ -282,9 +282,9 @@ class VectorBatch:
         if self._earlier_infos.left:
             self._watch_infos(info, ended)
         if self._next_step:
-            if stopped and not np.isfinite(self._vectors).all():
+            if stopped and not (usable := np.abs(self._vectors) <= LARGEST_USABLE).all():
                 # The policy acts on a terminal observation and mask, although that step is left out of the rollout.
-                self._vectors[np.asarray(terminated, bool)[:, None] & ~np.isfinite(self._vectors)] = 1
+                self._vectors[np.asarray(terminated, bool)[:, None] & ~usable] = 1
             self._resetting = any_end
             if any_end:
                 rows = ended or slice(None)

@@ -15,7 +15,7 @@ from prl.env_host.agent_watch import AgentWatch
 from prl.env_host.errors import ContractError
 from prl.env_host.fields import Fields
 from prl.env_host.infos import AgentInfos
-from prl.env_host.observations import flat_size
+from prl.env_host.observations import LARGEST_USABLE, flat_size
 from prl.env_host.shared_batch import TERMINATED, TRUNCATED
 from prl.env_host.warn import Kind, warn
 from prl.errors import MEASURE_OWN_TRAINER
@@ -94,6 +94,7 @@ class World:
         self._watch.see(self._slots[:, :REWARD], rows, acted)
         result = self._environment.step({self.agents[i]: actions[i] for i in acted})
         observations, rewards, terminations, truncations, infos = result
+        observations = observations or {}  # the last step may give None
         self._slots.fill(0)
         present, ended = set(self._environment.agents), set()
         for i in acted:
@@ -164,7 +165,7 @@ class World:
             self._writers[i](observation)
         except Exception:
             row.fill(0)
-        if not np.isfinite(row).all():
+        if not (np.abs(row) <= LARGEST_USABLE).all():
             row.fill(0)
 
     def _write_mask(self, i: int, mask: NDArray[Any]) -> None:

@@ -26,7 +26,19 @@ def test_ranks_count_from_zero_in_training_and_evaluation(tmp_path, mode):
     record = train(tmp_path, *words)
     assert record["curve"][0]["training_return"] == 1111
     assert record["final_evaluation"]["returns"] == [4, 40, 400, 4000]
-    assert not naming(record, "--worker-index-base") + naming(record, "--evaluation-envs")
+    assert not naming(record, "--worker-index-base") and naming(record, "overwritten")
+
+
+def test_a_saved_policy_is_evaluated_on_all_ranks_or_not_at_all(tmp_path):
+    train(tmp_path, env("ranked"), "--envs 1 --worker-index-base 0 --save-policy run.policy")
+    returns = evaluated(tmp_path, to_evaluate("ranked"), "--episodes 8 --worker-index-base 0")
+    assert returns == [4, 40, 400, 4000] * 2
+    outcome = run(f"evaluate run.policy {to_evaluate('ranked')}".split(), tmp_path)
+    assert outcome.status == 1 and "--worker-index-base 0 if" in outcome.errors and "--envs 1" not in outcome.errors
+
+
+def test_a_base_that_reaches_no_parameter_gets_a_warning(tmp_path):
+    assert naming(train(tmp_path, env("defaulted"), "--worker-index-base 0"), "--worker-index-base")
 
 
 def test_ranks_count_from_one_with_a_warning_until_the_user_chooses(tmp_path):
@@ -50,6 +62,11 @@ def test_one_instance_on_a_machine_trains_and_evaluates(tmp_path, options):
     record = train(tmp_path, env("Licensed"), options, "--envs 1 --final-episodes 3 --save-policy run.policy")
     assert record["final_evaluation"]["returns"] == [4] * 3 and naming(record, "--evaluation-envs 1")
     assert evaluated(tmp_path, to_evaluate("Licensed"), "--episodes 3") == [4] * 3
+
+
+def test_a_constructor_that_waits_for_the_licence_gets_it_from_the_training(tmp_path):
+    record = train(tmp_path, env("Queued"), "--envs 1 --evaluation-envs 1 --final-episodes 3")
+    assert record["final_evaluation"]["returns"] == [4] * 3 and not naming(record, "evaluation")
 
 
 def test_a_policy_from_many_instances_is_evaluated_on_one(tmp_path):
@@ -94,12 +111,17 @@ def test_values_out_of_range_are_refused(tmp_path, option):
         ("Ends", "--algorithm dqn", "nan"),
         ("vector", "--env-arg mode=SameStep", "nan none short"),
         ("vector", "--env-arg mode=NextStep --normalise-observations true", "nan"),
-        ("Pair", "--algorithm ippo", "nan none"),
+        ("Pair", "--algorithm ippo", "nan none nothing"),
     ],
 )
 def test_a_terminal_observation_changes_nothing(tmp_path, name, options, lasts):
     digests = {digest(tmp_path, env(name, last=last), options) for last in ["valid", *lasts.split()]}
     assert len(digests) == 1
+
+
+@pytest.mark.parametrize(("name", "options"), [("vector", "--env-arg mode=NextStep"), ("Pair", "--algorithm mappo")])
+def test_a_huge_terminal_observation_gets_no_warning(tmp_path, name, options):
+    assert not naming(train(tmp_path, env(name, last="huge"), options), "3e+38")
 
 
 @pytest.mark.parametrize(("last", "named"), [("nan", "NaN"), ("none", "None")])

@@ -28,7 +28,7 @@ def _seed_generators(seed: int) -> None:
 def seeded(seed: int) -> Iterator[None]:
     """Seeds the global generators, and restores them afterwards for the environments in this interpreter."""
     of_python = random.getstate()
-    of_numpy = np.random.get_state()
+    of_numpy = np.random.get_state(legacy=False)
     of_torch = torch.get_rng_state()
     _seed_generators(seed)
     try:
