@@ -113,6 +113,7 @@ class ReplayCheck:
         self._steps: list[_Step] = []
         self._again: list[_Step] = []
         self._rendering = ""
+        self._cause = (-1, "")  # a watch's warning, which is sent between the requests and would be lost
 
     def alone(self) -> str:
         return self._answer(self._verdict_alone)
@@ -125,8 +126,9 @@ class ReplayCheck:
         # The training reports an error with a record, if its own steps meet it.
         with _without_output(), contextlib.suppress(Exception):
             verdict = judge()
-        kind, cause = next(((kind, text) for kind, text in warn.unsent if kind in _CAUSES), (-1, ""))
-        return f"{verdict} {time.monotonic() - self._began} {int(kind)}\n{cause}\n{self._rendering}"
+        self._cause = next(((int(kind), text) for kind, text in warn.unsent if kind in _CAUSES), self._cause)
+        kind, cause = self._cause
+        return f"{verdict} {time.monotonic() - self._began} {kind}\n{cause}\n{self._rendering}"
 
     def _replay(self, seed: int, between: Callable[[], object] = tuple) -> list[_Step]:
         return list(_play(self._player, seed, len(self._steps) - 1, between))
