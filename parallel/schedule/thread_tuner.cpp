@@ -25,8 +25,8 @@ constexpr double kToleratedLoad = 0.3;
 constexpr double kToleratedLostShare = 0.1;
 // A run that computes always wants at least one core. Below this share its steps block, and its threads need no cores.
 constexpr double kLeastBusyShare = 0.8;
-// A serial round may take as long as a round of all threads together, so the run must be this many times as old.
-constexpr double kAgePerSerialRound = 100.0;
+// A run risks a round that may be wasted, such as a serial one, only once it is this many times as old.
+constexpr double kAgePerSlowRound = 100.0;
 // The work has changed if a phase's time changes by this factor, which is more than a core's slow spell causes, and by
 // this share of the round.
 constexpr double kLeastFactorOfChange = 2.0;
@@ -57,6 +57,10 @@ ThreadCounts only_phase(std::size_t phase, ThreadCounts threads) {
 
 bool has_more_threads(ThreadCounts threads, ThreadCounts other) {
   return threads.collecting + threads.learning > other.collecting + other.learning;
+}
+
+bool is_cheap(double round_seconds, double age_seconds) {
+  return round_seconds <= std::max(kWindowSeconds, age_seconds / kAgePerSlowRound);
 }
 
 bool exceeds(ThreadCounts threads, ThreadCounts most) {
@@ -147,11 +151,11 @@ void ThreadTuner::add_window_of_choice(const Window& window) {
   suspects_change_ = differs && !suspects_change_;
   if (suspects_change_) return;
   if (differs) forget_former_work(window);
+  last_windows_ = {last_windows_[1], window};
   if (const std::optional<Trial> trial = std::exchange(unjudged_, {})) {
     judge(*trial);
     if (chosen_ == trial->threads) return;
   }
-  last_windows_ = {last_windows_[1], window};
   const bool is_first = first_window_.rounds == 0;
   if (is_first) first_window_ = window;
   // The usual window may lie between two rounds that learn.
@@ -193,7 +197,7 @@ void ThreadTuner::begin_due_trial() {
     if (begin_trial_if_due(wanted)) return;
   }
   const double serial_seconds = usual_window().round_seconds() * chosen_.cores();
-  if (serial_seconds <= std::max(kWindowSeconds, age_seconds_ / kAgePerSerialRound)) begin_trial_if_due({1, 1});
+  if (is_cheap(serial_seconds, age_seconds_)) begin_trial_if_due({1, 1});
 }
 
 double ThreadTuner::pause_after_loss(double lost_seconds, bool may_recover) const {
@@ -233,7 +237,10 @@ bool ThreadTuner::wins(const Trial& trial) const {
 }
 
 void ThreadTuner::end_trial(const Trial& trial) {
-  if (wins(trial) && !shows_other_work(trial.timed, trial.threads, usual_window())) return judge(trial);
+  // Fewer threads also win if the work has shrunk a little. One more window of the choice shows that, if it is cheap.
+  const bool has_fewer = !has_more_threads(trial.threads, chosen_);
+  const bool is_doubted = has_fewer && is_cheap(usual_window().round_seconds(), age_seconds_);
+  if (!is_doubted && wins(trial) && !shows_other_work(trial.timed, trial.threads, usual_window())) return judge(trial);
   run_with(chosen_);
   unjudged_ = trial;
 }

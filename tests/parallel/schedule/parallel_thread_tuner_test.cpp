@@ -354,6 +354,13 @@ TEST_CASE("a trial neither wins nor loses because the work changed when it began
   CHECK(share_after({0.001, 0.001, 0.001}, {1, 1}, {0.02, 0.02, 0.001}) > 0.93);
 }
 
+TEST_CASE("fewer threads do not win because the work shrank during their trial") {
+  for (const double share_left : {0.25, 0.35, 0.5}) {
+    CAPTURE(share_left);
+    CHECK(worst_share_after_jump({0.001, 0.04, 5e-5}, {0.001, 0.04 * share_left, 5e-5}, 2, 400) > 0.95);
+  }
+}
+
 TEST_CASE("the tuner gives up threads soon after the work has become too small for them") {
   for (const int cores : {2, 8}) {
     CAPTURE(cores);
