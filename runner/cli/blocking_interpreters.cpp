@@ -30,7 +30,8 @@ int evaluation_interpreters(const RunConfiguration& c) {
   if (evaluation.of_agents && evaluation.final_episodes == 0) episodes = std::max(episodes, c.environments);
   const int parts = std::min(evaluation.threads, episodes);
   if (parts == 0) return 0;
-  const int instances_of_part = std::min((episodes + parts - 1) / parts, kEvaluationBatch);
+  const int given = c.environment_options.evaluation_envs;
+  const int instances_of_part = std::min((episodes + parts - 1) / parts, given > 0 ? given : kEvaluationBatch);
   const int instances_each = evaluation_instances(c);
   return parts * ((instances_of_part + instances_each - 1) / instances_each);
 }

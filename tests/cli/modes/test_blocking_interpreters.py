@@ -171,3 +171,5 @@ def test_the_interpreters_of_evaluations_count_towards_the_memory(tmp_path):
     assert train(tmp_path, options, environment=machine)["configuration"]["workers"] == 4
     # Beside four workers, each of the evaluation's six instances would get an interpreter.
     assert train(tmp_path, options, "--final-episodes 6", environment=machine)["configuration"]["workers"] == 2
+    one_instance = "--final-episodes 6 --evaluation-envs 1"
+    assert train(tmp_path, options, one_instance, environment=machine)["configuration"]["workers"] > 2
