@@ -150,7 +150,7 @@ def test_an_evaluation_has_the_same_eight_instances_in_every_mode(tmp_path, mode
 
 @pytest.mark.preloaded(None)
 def test_ctrl_c_within_a_step_leaves_time_to_close_and_a_lingering_thread_is_named(tmp_path):
-    program = Program(training_words(odd_env("Stuck")), tmp_path)
+    program = Program(training_words(odd_env("Stuck"), "--replay-check false"), tmp_path)
     program.await_condition((tmp_path / "stepping").exists, "a step")
     program.process.send_signal(signal.SIGINT)
     outcome = program.finish()

@@ -6,7 +6,7 @@ from collections import Counter
 import pytest
 from program import PRL, ROOT, run, train
 from scripted_advice import advise
-from workloads import MPI
+from workloads import MPI, training_words, user_env
 
 from experiments.reproduce import load_task, parse_arguments
 
@@ -84,6 +84,12 @@ def test_the_check_can_be_omitted_and_changes_no_result(tmp_path):
 @pytest.mark.preloaded(None)
 def test_a_check_that_hangs_is_given_up(tmp_path):
     assert profile(tmp_path, f"--env {ENVIRONMENTS}:FirstHangs --env-timeout 4")["replay_check"] == "unchecked"
+
+
+@pytest.mark.parametrize(("fault", "named"), [("exception", "overheated"), ("crash", "signal 9")])
+def test_an_error_within_the_check_is_left_to_the_training(tmp_path, fault, named):
+    outcome = run(training_words(user_env(tmp_path, "Faulty", fault=fault, at=3), "--replay-check true"), tmp_path)
+    assert outcome.status == 1 and named in outcome.errors and "--replay-check" not in outcome.errors
 
 
 def test_advice_gives_each_instance_a_worker(tmp_path, monkeypatch):

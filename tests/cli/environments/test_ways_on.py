@@ -37,7 +37,7 @@ def test_the_wrapped_plain_class_is_learned(tmp_path):
 
 def test_a_factory_gets_its_rank_and_keeps_its_defaults(tmp_path):
     expect_usage_error(run(f"train {ENV}:ranked".split(), tmp_path), "--env-arg title=")
-    train(tmp_path, f"{ENV}:ranked --env-arg title=a --envs 4 --workers 2 --rounds 1")
+    train(tmp_path, f"{ENV}:ranked --env-arg title=a --envs 4 --workers 2 --rounds 1 --replay-check false")
     assert sorted((tmp_path / "ranks").read_text().splitlines()) == [f"{rank} 77" for rank in range(5)]
 
 
