@@ -29,8 +29,9 @@ namespace {
 constexpr int kMostWorkers = 4096;
 
 // By name and what a policy needs of it: policies of the same environment share its interpreters.
-using OpenEnvironments = std::map<std::tuple<std::string, int, bool, bool, std::string, std::string, std::string, int, bool>,
-                                  std::shared_ptr<const EnvironmentEntry>>;
+using OpenEnvironments =
+    std::map<std::tuple<std::string, int, bool, bool, std::string, std::string, std::string, int, bool>,
+             std::shared_ptr<const EnvironmentEntry>>;
 
 // Escaped as in JSON, since what a file says may hold any character.
 std::string trained_on(const Policy& policy) {
@@ -67,7 +68,8 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
     StepTimer timer;
     entry = open_environment(name, given);
     const bool shares = given.evaluation_instances != 1 && given.evaluation_envs != 1 && options.episodes > 1;
-    const ReplayFindings replayed = check_replay(timer.release(), *entry, given, shares ? "--evaluation-instances 1" : "");
+    const ReplayFindings replayed =
+        check_replay(timer.release(), *entry, given, shares ? "--evaluation-instances 1" : "");
     // Rendering gets no warning here, since people watch their evaluations.
     if (!replayed.failure.empty()) print_warning(replayed.failure);
     if (given.evaluation_instances > 0) entry->set_evaluation_batch(given.evaluation_instances);
@@ -97,9 +99,9 @@ bool has_module(const EvaluationTask& task) { return task.policy.network.module 
 void require_named_module(const Policy& policy, const EvaluateOptions& options) {
   if (policy.network.module == nullptr || !options.module.name.empty()) return;
   const ModuleDescription& stored = policy.network.module->description();
-  throw UsageError(fmt::format(
-      "the policy's network is {}{}, and prl imports no code that a file names: give it as --network",
-      Json(stored.name).dump(), stored.arguments.empty() ? "" : " with " + Json(stored.arguments).dump()));
+  throw UsageError(
+      fmt::format("the policy's network is {}{}, and prl imports no code that a file names: give it as --network",
+                  Json(stored.name).dump(), stored.arguments.empty() ? "" : " with " + Json(stored.arguments).dump()));
 }
 
 // Replaces the file's description of a module by the module that the user has named.
