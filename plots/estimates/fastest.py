@@ -44,7 +44,7 @@ def settings_of(records: RecordSet, cell: str) -> Settings:
 
 
 def mixing_instances(records: RecordSet, cells: Iterable[str]) -> dict[str, str]:
-    """The configurations that put instances into one process although they failed the replay check, with that reason."""
+    """The configurations that mix instances of an environment that failed the replay check, each with that reason."""
     separate = [cell for cell in cells if records.plan["cells"].get(cell, {}).get("separate_instances")]
     settings = {cell: settings_of(records, cell) for cell in separate}
     return {cell: MIXES_INSTANCES for cell, own in settings.items() if own["workers"] < own.get("environments", 0)}

@@ -70,7 +70,7 @@ class Workload:
 
     @property
     def separates_instances(self) -> bool:
-        """Whether each environment needs its own worker. If no episode repeats, nothing shows that they can share one."""
+        """Whether each environment needs its own worker. If no episode repeats, nothing shows that sharing is safe."""
         return bool(self.profile.get("replay_warning")) and self.environments > 1
 
 

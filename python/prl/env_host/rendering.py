@@ -32,7 +32,7 @@ def _time_step(step: Callable[[], object]) -> tuple[float, float]:
 
 
 def rendering_warning(environment: Any, step: Callable[[], object], observes_images: bool) -> str:
-    """The warning, or '' if there is none. A class's default render_mode says nothing, since many never draw unasked."""
+    """The warning, or '' if there is none. A class's default render_mode says nothing, as many never draw unasked."""
     mode = getattr(environment, "render_mode", None)
     asked = getattr(getattr(environment, "spec", None), "kwargs", {}).get("render_mode")
     if asked != "human":
