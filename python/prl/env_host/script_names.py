@@ -49,7 +49,8 @@ def load(file: BinaryIO, buffers: Iterable[memoryview] = ()) -> Any:
     loaded = unpickler.load()
     if not _owns_main:
         return loaded
-    for part in unpickler.memo.copy().values():
+    memo: dict[int, Any] = unpickler.memo.copy()
+    for part in memo.values():
         is_definition = issubclass(type(part), (FunctionType, type))
         if is_definition and part.__module__ == "__main__" and part.__qualname__.isidentifier():
             _publish(part)
