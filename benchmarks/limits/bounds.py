@@ -126,7 +126,7 @@ RULES = (
     Rule("codecs/", "floats read once and bytes written once, or the reverse; the arithmetic comes on top", required),
     Rule(
         "agreement/",
-        "gradients read and sums written once in shared memory, or 2 S (P - 1) bytes by messages, and two hand-overs",
+        "gradients and sums written and read once in shared memory, or 2 S (P - 1) bytes by messages, and two hand-overs",
         required,
     ),
     Rule("collection/rollouts/", "flops of acting by multiply-adds from registers; the steps come on top", required),

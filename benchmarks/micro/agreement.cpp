@@ -63,15 +63,16 @@ void make_updates(IterationCount count, CheckedLearner& learner, Agreement& agre
 
 // In shared memory the cores divide the vectors: all gradients are read and their sum is written; Adam's step has the
 // parameters and two averages in its place. Nobody sums before the last gradient is there, nor goes on before the last
-// part of the parameters is.
+// part of the parameters is. Each member also reads all parameters and writes its whole gradient.
 void require_sum(benchmark::State& state, Application application, std::size_t floats, int members = kMembers) {
   const auto vector_bytes = static_cast<double>(sizeof(float) * floats);
   const int cores = cores_at_work(members);
   const double kept = application == Application::kAdam ? 3.0 : 0.0;
   const double read_bytes = (members + kept) * vector_bytes / cores;
   const double written_bytes = std::max(1.0, kept) * vector_bytes / cores;
-  require(state, {.read_bytes = read_bytes,
-                  .written_bytes = written_bytes,
+  const double own_bytes = members * vector_bytes / cores;
+  require(state, {.read_bytes = read_bytes + own_bytes,
+                  .written_bytes = written_bytes + own_bytes,
                   .span_bytes = read_bytes + (kept > 0.0 ? 0.0 : written_bytes),
                   .hand_overs = 2.0,
                   .cores = cores});
