@@ -44,9 +44,7 @@ def messages_figure(microseconds: Curves, gigabytes_per_second: Curves) -> Figur
             axes.set_xlabel("size of a message")
             axes.xaxis.set_major_formatter(EngFormatter(unit="B"))
         canvas.legend()
-        caption = (
-            "Latency is half of a round trip. Bandwidth is that of 64 messages in a row, as in the OSU benchmarks."
-        )
+        caption = "Latency is half of a round trip. Bandwidth is that of 64 messages in a row."
         return canvas.figure(caption, "Latency and bandwidth over a message's size, for threads, processes and MPI")
 
 

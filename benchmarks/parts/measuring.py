@@ -1,7 +1,8 @@
 """Measures the parts in passes. A pass launches every row once, together with the rows that it is compared with.
 
 The rows of one launch alternate at random, and whole rounds take turns with their serial row (serial_turns.py). Rows
-that cannot share a launch, such as those with and without MPI, follow each other within seconds.
+that cannot share a launch, such as those with and without MPI, follow each other within seconds. So do a part's
+benchmark and its training (trainings.py).
 """
 
 from __future__ import annotations
@@ -16,11 +17,13 @@ from typing import Any
 
 import gymnasium
 
+from benchmarks.parts import trainings
 from benchmarks.parts.rows import PYTHON_ENVIRONMENTS
 from benchmarks.programs import Benchmark, run_launch
 from benchmarks.repetitions import is_measurement, repeated
 from benchmarks.serial_turns import time_in_turns
 from benchmarks.speedup import LAUNCH
+from benchmarks.table import short_name, was_not_run
 from prl.launcher import BenchmarkError
 from prl.measuring.series import Series, another_pass_fits, spread
 
@@ -35,7 +38,7 @@ _SLOW_PROGRAMS = ("ppo_update", "plain_rounds")
 _TIMEOUT_SECONDS = 600.0
 _BARE_STEPS = 4096
 # A bare loop runs right after the program that it is compared with.
-_PLACE_OF = {"multiply_add": "layer_products", "bare_stepping": "environment_stepping"}
+_PLACE_OF = {"multiply_add": "layer_products"}
 
 
 @cache
@@ -102,12 +105,16 @@ def add_pass(rows: Sequence[Benchmark], number: int, min_seconds: float, documen
     """Adds one launch of every row to the document, and returns what failed."""
     failures = []
     for launch in _launches(rows):
+        begin = len(document["benchmarks"])
         try:
             for part in _documents(launch, min_seconds):
                 document["context"] = part["context"] | document["context"]
                 document["benchmarks"] += [row | {LAUNCH: number} for row in part["benchmarks"] if is_measurement(row)]
         except BenchmarkError as error:
             failures.append(str(error))
+        measured = {short_name(row["name"]) for row in document["benchmarks"][begin:] if not was_not_run(row)}
+        prl = launch[0].program.parents[1] / "prl"
+        document["benchmarks"] += [row | {LAUNCH: number} for row in trainings.results(prl, measured)]
     return failures
 
 

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import pairwise, product
 from typing import TypeVar
 
 from benchmarks.parts import figures, rows
 from benchmarks.parts.samples import Samples
+from benchmarks.parts.trainings import TRAININGS
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table, figures_table
 from plots.render.formats import NOTHING, hundredths_with_interval, number, percent, rate_text
 from prl.statistics import Estimate
@@ -64,6 +66,11 @@ def _table(name: str, title: str, columns: Sequence[str], lines: Iterable[Sequen
     return figures_table(f"parts.{name}", title, columns, [Row(tuple(line)) for line in lines], texts)
 
 
+def _does_whole_job(samples: Samples) -> bool:
+    """False for the samples of earlier releases, whose rows neither wrote new input nor read their result."""
+    return bool(samples.seconds(rows.WRITE_AND_READ_MEGABYTE))
+
+
 def _messages(samples: Samples) -> list[Block]:
     microseconds = {}
     gigabytes = {}
@@ -78,6 +85,11 @@ def _messages(samples: Samples) -> list[Block]:
     latencies = [f"{number(own[min(own)].value, 2)} µs with {mode}" for mode, own in microseconds.items()]
     peaks = [number(max(rate.value for rate in own.values()), 2) for own in gigabytes.values()]
     answer = f"The smallest message takes {_listed(latencies)}. At their best sizes, they move {_listed(peaks)} GB/s."
+    if local := samples.seconds(rows.WRITE_AND_READ_MEGABYTE):
+        answer += (
+            " The sender writes each message anew and the receiver reads all of it, which the OSU benchmarks omit by "
+            f"default. On one core, that alone takes {_scaled(local, 1e6)} µs for 1 MiB."
+        )
     return [Paragraph(answer), figures.messages_figure(microseconds, gigabytes)]
 
 
@@ -103,6 +115,11 @@ def _all_reduce(samples: Samples) -> list[Block]:
     title = (
         "Speedup of two workers' all-reduce over `MPI_Allreduce`, whose time is in the heading. A CNN has the last size"
     )
+    local = _measured({size: samples.seconds(rows.write_and_read(key)) for key, size in rows.GRADIENTS.items()})
+    if local:
+        costs = _listed(f"{_scaled(seconds, 1e6)} µs for {size}" for size, seconds in local.items())
+        answer += " In every row, each worker writes a new float32 gradient and reads the whole sum."
+        answer += f" That alone takes {costs}."
     return [Paragraph(answer), _table("all_reduce", title, ("all-reduce", *columns), lines), Paragraph(limit)]
 
 
@@ -148,6 +165,9 @@ def _team(samples: Samples) -> list[Block]:
     all_exact = not any(name.startswith("team/") for name in samples.failed)
     answer += ", and both give the serial result." if all_exact else "."
     answer += _where_no_lead("oneTBB", leads)
+    answer += " A rollout has 16 environments of CartPole-v1, and an update has a minibatch of 64, all in float32."
+    if _does_whole_job(samples):
+        answer += " The calling thread writes the weights before each rollout, and then reads its steps."
     lines = []
     for work, label in rows.TEAM_WORK.items():
         gains = [_ratio(samples.speedup(f"{work}/{threads}", f"{work}/serial")) for threads in ("prl", "onetbb")]
@@ -168,25 +188,73 @@ def _kernels(samples: Samples) -> list[Block]:
     answer += f"The matrix products alone have {_span(ratios)} times LibTorch's speed"
     if peak := samples.rate(rows.PEAK):
         answer += f", on a core whose peak is {number(peak.value / 1e9)} GFLOP/s"
-    return [Paragraph(f"{answer}."), figures.products_figure(samples)]
+    method = (
+        "Both sides compute in float32 on one thread. The updates have minibatches of 64. A product is repeated on the "
+        "same operands, so its data stays in the core's cache if it fits there."
+    )
+    return [Paragraph(f"{answer}."), figures.products_figure(samples), Paragraph(method)]
+
+
+def _earlier_stepping() -> Iterable[rows.Stepping]:
+    kinds = {"built in": "built in, no observations", "Python": "Python, a request for each step"}
+    for kind, name, (own, bare) in rows.ENVIRONMENTS:
+        batch = 1024 if kind == "built in" else 8
+        yield rows.Stepping(name, kinds.get(kind, kind), batch, own.format(name), bare.format(name))
 
 
 def _environments(samples: Samples) -> list[Block]:
     lines = []
     rates = {}
-    for kind, name, patterns in rows.ENVIRONMENTS:
-        own, bare = (pattern.format(name) for pattern in patterns)
-        rates[name] = samples.rate(own)
+    for name, kind, batch, own, bare in rows.STEPPING if _does_whole_job(samples) else _earlier_stepping():
+        rates[name, kind, batch] = samples.rate(own)
         share = samples.speedup(own, bare)
         speeds = [rate_text(rate.value, "").strip() if rate else NOTHING for rate in map(samples.rate, (own, bare))]
-        lines.append((name, kind, *speeds, percent(share.value) if share else NOTHING))
+        lines.append((name, kind, f"{batch:,}", *speeds, percent(share.value) if share else NOTHING))
     known = _known(rates)
-    ends = [choose(known, key=lambda name: known[name].value) for choose in (min, max)]
-    slowest, fastest = (f"{rate_text(known[name].value, 'steps/s')} of {name}" for name in ends)
-    answer = f"One core takes from {slowest} to {fastest}. The bare loop of a built-in environment has no rewards or"
-    answer += " resets, and that of a Python environment has Gymnasium's wrappers."
-    columns = ("environment", "kind", "prl, steps/s", "bare loop, steps/s", "prl over the bare loop")
-    return [Paragraph(answer), _table("environments", "Steps under random actions", columns, lines, texts=2)]
+    ends = [choose(known, key=lambda line: known[line].value) for choose in (min, max)]
+    slowest, fastest = (f"{rate_text(known[line].value, 'steps/s')} for {line[0]}" for line in ends)
+    columns = ("environment", "kind", "prl's batch", "prl, steps/s", "bare loop, steps/s", "prl over the bare loop")
+    table = _table("environments", "Steps under random actions", columns, lines, texts=2)
+    method = (
+        "prl's rows run on one core, and include observations, rewards and resets. Trainings use float32, and "
+        "the comparison with other libraries uses float64. A bare loop steps one environment. "
+        "For MuJoCo it only calls `mj_step`, either on prl's model, which lists the possible contacts, or on "
+        "Gymnasium's, which searches for them. For Python it has Gymnasium's wrappers, and prl also runs an untrained "
+        "64x64 policy inside the interpreter, as a training does."
+    )
+    blocks: list[Block] = [Paragraph(f"prl's speed ranges from {slowest} to {fastest}."), table]
+    return [*blocks, Paragraph(method)] if _does_whole_job(samples) else blocks
+
+
+def _in_trainings(samples: Samples) -> list[Block]:
+    lines = []
+    apart = defaultdict(list)
+    for training in TRAININGS:
+        alone, recorded, local = map(samples.rate, (training.benchmark, training.name, training.write_and_read))
+        if not alone or not recorded:
+            continue
+        benchmark_seconds = 1 / alone.value - (1 / local.value if local else 0.0)
+        training_seconds = 1 / recorded.value
+        ratio = training_seconds / benchmark_seconds
+        times = [number(1e6 * training.units * seconds) for seconds in (benchmark_seconds, training_seconds)]
+        lines.append((training.part, *times, f"{ratio:.2f}"))
+        if not 0.5 <= ratio <= 2:
+            reason = training.why_faster if ratio < 1 else ""
+            apart[reason or "We have not found the cause."].append(training.part)
+    if not lines:
+        raise NotMeasuredError
+    near = len(lines) - sum(map(len, apart.values()))
+    answer = f"For {near} of {len(lines)} parts, the benchmark and a training agree within a factor of two."
+    reasons = [Paragraph(f"They differ by more for {_listed(parts)}. {reason}") for reason, parts in apart.items()]
+    method = (
+        "A short run of `prl train` follows each benchmark, and `benchmarks/parts/trainings.py` has its options. Each "
+        "time is a median. For messages and all-reduce, the benchmark's time is without the writing and reading. A "
+        "training's all-reduce is the transfer and synchronisation in its record. The benchmarks of whole rounds are "
+        "trainings themselves."
+    )
+    columns = ("part", "benchmark, µs", "training, µs", "training over benchmark")
+    table = _table("trainings", "The time of each part, alone and in a training", columns, lines)
+    return [Paragraph(answer), table, *reasons, Paragraph(method)]
 
 
 def _plain_program(samples: Samples) -> list[Block]:
@@ -200,11 +268,29 @@ def _plain_program(samples: Samples) -> list[Block]:
         lines.append((label, *times, _ratio(gains[mode])))
     answer = f"prl is {_span(_known(gains))} times as fast as `examples/plain_ppo`, with the same settings."
     answer += " That program learns with autograd and LibTorch's unfused Adam, and acts on one observation at a time."
+    answer += " Both take 2,048 steps in 16 environments, and then 320 updates with minibatches of 64, in float32."
     columns = ("mode", "plain, ms", "prl, ms", "prl's speedup")
     return [
         Paragraph(answer),
         _table("plain", "A round of PPO on Pendulum-v1, with one or two workers", columns, lines),
     ]
+
+
+def _plain_workers(samples: Samples) -> list[Block]:
+    lines = []
+    gains = {}
+    for mode, label in rows.PARALLEL_MODES.items():
+        native, busy = (
+            samples.speedup(rows.plain_round(mode, steps), rows.plain_round("serial", steps))
+            for steps in ("plain", rows.BUSY_PLAIN)
+        )
+        gains[mode] = busy
+        lines.append((label, _ratio(native), _ratio(busy)))
+    answer = f"Where each step computes for 0.5 ms, two workers have a speedup of {_span(_known(gains))}."
+    serial = _scaled(samples.seconds(rows.plain_round("serial", rows.BUSY_PLAIN)), 1e3)
+    answer += f" The serial round then takes {serial} ms. Workers divide only the collecting."
+    columns = ("mode", "Pendulum's own steps", "with `--step-cpu-ms 0.5`")
+    return [Paragraph(answer), _table("plain_workers", "The plain PPO's speedup with two workers", columns, lines)]
 
 
 _SECTIONS: dict[str, Callable[[Samples], list[Block]]] = {
@@ -215,6 +301,8 @@ _SECTIONS: dict[str, Callable[[Samples], list[Block]]] = {
     "Why kernels of our own?": _kernels,
     "How fast do environments step?": _environments,
     "What does the tuned code gain?": _plain_program,
+    "What do workers gain in the plain PPO?": _plain_workers,
+    "Do the parts cost the same in a training?": _in_trainings,
 }
 
 
@@ -230,6 +318,15 @@ def page(samples: Samples) -> list[Block]:
         origin += f" Other processes took {100 * context['other_load']:.0f} % of the cores,"
         origin += f" and a virtual machine's host {100 * context['steal']:.0f} %."
     blocks: list[Block] = [Heading(1, "What the parts cost"), Paragraph(origin)]
+    if _does_whole_job(samples):
+        checks = "Each row checks its result outside the timing, and fails if that is wrong."
+        blocks.append(Paragraph(f"{checks} Only the core's peak and the bare Python loops have no check."))
+    elif samples.seconds(rows.message("round_trip", "threads", 1)):
+        caveat = (
+            "**These samples are from an earlier release.** Its rows neither wrote new input nor read their result, so "
+            "they overstate the bandwidth of messages and the lead of shared memory."
+        )
+        blocks.append(Paragraph(caveat))
     if samples.failed:
         blocks.append(Paragraph(f"**These rows failed:** {_listed(f'`{name}`' for name in sorted(samples.failed))}."))
     for question, section in _SECTIONS.items():

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from itertools import product
+from typing import NamedTuple
 
 FILTER = "parts"
 
@@ -10,6 +11,8 @@ FILTER = "parts"
 TRANSPORTS = {"threads": "threads/bytes:{}", "processes": "processes/bytes:{}", "MPI": "mpi/bytes:{}/ranks:2"}
 ROUND_TRIP_BYTES = tuple(16**power for power in range(6))
 STREAM_BYTES = tuple(1024 * 16**power for power in range(4))
+MEGABYTE = 2**20
+WRITE_AND_READ_MEGABYTE = f"transport/write_and_read/bytes:{MEGABYTE}"
 
 LIBRARY_ALL_REDUCE = "mpi_library"
 ALL_REDUCES = {
@@ -47,10 +50,14 @@ _PASSES = {"forward": "forward", "weight_gradient": "weight gradient"}
 PRODUCTS = {f"{layer}/{kind}": f"{_LAYERS[layer]}: {_PASSES[kind]}" for layer, kind in product(_LAYERS, _PASSES)}
 PEAK = "limit/multiply_add/threads:1"
 
+BUSY_PLAIN = "plain/busy:500us"
+
+BUILT_IN_ENVIRONMENTS = ("CartPole-v1", "Pendulum-v1")
+HALF_CHEETAH = "simulator/step/HalfCheetah-v5/environments:8/workers:1/sync:256"
 PYTHON_ENVIRONMENTS = ("CartPole-v1", "LunarLander-v3")
 _BUILT_IN = "environment/step/{}/float/environments:1024", "limit/stepping/{}/environments:1024/threads:1"
 _SIMULATOR = "simulator/step/{}/environments:8/workers:1/sync:256", "simulator/bare/{}"
-# Each has its kind, its name, and the patterns of prl's row and of the bare loop's.
+# The rows of earlier releases' samples. Each has its kind, its name, and the patterns of prl's row and the bare loop's.
 ENVIRONMENTS = (
     ("built in", "CartPole-v1", _BUILT_IN),
     ("built in", "Pendulum-v1", _BUILT_IN),
@@ -61,6 +68,41 @@ ENVIRONMENTS = (
 
 def message(pattern: str, mode: str, size: int) -> str:
     return f"transport/{pattern}/{TRANSPORTS[mode].format(size)}"
+
+
+def write_and_read(gradient: str) -> str:
+    return f"agreement/write_and_read/mpi{gradient}/members:2"
+
+
+def observed(environment: str, scalar: str, count: int) -> str:
+    return f"environment/observed/{environment}/{scalar}/environments:{count}"
+
+
+def python_rollouts(environment: str) -> str:
+    return f"simulator/collect/gym:{environment}/environments:8"
+
+
+class Stepping(NamedTuple):
+    environment: str
+    kind: str
+    batch: int
+    row: str
+    bare_loop: str = ""
+
+
+STEPPING = (
+    *(
+        Stepping(name, "built in, float32", count, observed(name, "float", count))
+        for name, count in product(BUILT_IN_ENVIRONMENTS, (16, 4096))
+    ),
+    Stepping("CartPole-v1", "built in, float64", 4096, observed("CartPole-v1", "double", 4096)),
+    Stepping("HalfCheetah-v5", "MuJoCo, beside prl's model", 8, HALF_CHEETAH, "simulator/bare/HalfCheetah-v5"),
+    Stepping("HalfCheetah-v5", "MuJoCo, beside Gymnasium's", 8, HALF_CHEETAH, "simulator/plain_model/HalfCheetah-v5"),
+    *(
+        Stepping(f"gym:{name}", "Python, with a policy", 8, python_rollouts(name), f"simulator/bare/gym:{name}")
+        for name in PYTHON_ENVIRONMENTS
+    ),
+)
 
 
 def all_reduce(kind: str, gradient: str) -> str:
@@ -85,15 +127,15 @@ def plain_round(mode: str, program: str) -> str:
 
 def all_names() -> set[str]:
     modes = ("serial", *PARALLEL_MODES)
-    names = {PEAK}
+    names = {PEAK, WRITE_AND_READ_MEGABYTE}
     names.update(message("round_trip", *row) for row in product(TRANSPORTS, ROUND_TRIP_BYTES))
     names.update(message("stream", *row) for row in product(TRANSPORTS, STREAM_BYTES))
+    names.update(map(write_and_read, GRADIENTS))
     names.update(all_reduce(*row) for row in product((LIBRARY_ALL_REDUCE, *ALL_REDUCES), GRADIENTS))
     names.update(costly_round(*row) for row in product(modes, STEP_MICROSECONDS))
     names.update(f"{work}/{threads}" for work, threads in product(TEAM_WORK, ("serial", "prl", "onetbb")))
     names.update(update(*row) for row in product(UPDATES, ("flat", "autograd")))
     names.update(f"product/{name}/{library}" for name, library in product(PRODUCTS, ("prl", "libtorch")))
-    names.update(plain_round(*row) for row in product(modes, ("plain", "prl")))
-    for _, name, patterns in ENVIRONMENTS:
-        names.update(pattern.format(name) for pattern in patterns)
+    names.update(plain_round(*row) for row in product(modes, ("plain", "prl", BUSY_PLAIN)))
+    names.update(name for line in STEPPING for name in (line.row, line.bare_loop) if name)
     return names

@@ -10,13 +10,15 @@ from benchmarks import run_all
 from benchmarks.limits.bounds import share_of_limit
 from benchmarks.limits.rates import Rates
 from benchmarks.needed_programs import programs_for
-from benchmarks.parts import files, measuring, page, rows
+from benchmarks.parts import files, measuring, page, rows, trainings
 from benchmarks.parts.samples import Samples
 from benchmarks.programs import rows_of_programs
 from benchmarks.table import short_name
 from plots.records.archive import unpacked
 from plots.render.blocks import Figure, Table
+from plots.render.formats import NOTHING
 from plots.render.markdown import render_markdown
+from prl.launcher import OUTPUT, run_for_document
 from prl.statistics import Estimate
 
 CONTEXT = {"commit": "abc", "cpu": "a CPU", "usable_cores": "2"}
@@ -99,6 +101,42 @@ def test_the_manual_has_the_page_of_the_stored_samples():
     assert all((ROOT / "docs" / name).is_file() for name in drawn)
 
 
+def test_the_samples_of_an_earlier_release_keep_their_figures_and_are_called_so():
+    with unpacked(ROOT / "tests/released/90f9ecc5/parts.tar.xz") as folder:
+        blocks = page.page(Samples(json.loads((folder / files.SAMPLES).read_text())))
+    tables = {block.id: block for block in blocks if isinstance(block, Table)}
+    assert set(tables) == {"parts.all_reduce", "parts.team", "parts.environments", "parts.plain"}
+    assert all(NOTHING not in row.cells for table in tables.values() for row in table.rows)
+    assert "earlier release" in render_markdown(blocks)
+
+
+@pytest.mark.parametrize(("recorded", "agrees"), [(1.4, False), (1.6, True), (5.9, True), (6.1, False)])
+def test_a_part_is_compared_with_its_training_without_the_writing_and_reading(recorded, agrees):
+    training = next(training for training in trainings.TRAININGS if "all-reduce" in training.part)
+    seconds = {training.benchmark: 4.0, training.write_and_read: 1.0, training.name: recorded}
+    results = [result(name, launch, own) for name, own in seconds.items() for launch in range(6)]
+    blocks = page.page(Samples({"context": CONTEXT, "benchmarks": results}))
+    (table,) = (block for block in blocks if isinstance(block, Table) and block.id == "parts.trainings")
+    assert float(table.rows[0].cells[-1]) == pytest.approx(recorded / 3, abs=0.05)
+    assert (render_markdown(blocks).count(training.part) == 1) == agrees
+    assert (training.why_faster in render_markdown(blocks)) == (recorded < 1.5)
+
+
+def test_a_training_gives_the_cost_of_its_part_in_the_unit_of_the_benchmark():
+    """A step takes at least its added cost, and at most its share of the collecting."""
+    assert {training.benchmark for training in trainings.TRAININGS} <= rows.all_names()
+    (step,) = (training for training in trainings.TRAININGS if training.part == "a step of CartPole-v1")
+    record = run_for_document("prl", [str(PRL), "train", "--rounds=1", "--step-cost=busy:10us", "--record", OUTPUT], 60)
+    assert (
+        10e-6 * 0.9
+        <= step.seconds(record)
+        <= record["seconds"]["collect"] / record["counts"]["environment_steps"] * 1.1
+    )
+    (measured,) = trainings.results(PRL, {step.benchmark})
+    assert measured["name"] == step.name
+    assert measured["real_time"] > 0
+
+
 def bench(folder, program, pattern):
     arguments = run_all.measuring_parser("bench", folder).parse_args([pattern, "--repetitions=2", "--min-time=0.001"])
     arguments.build = PRL.parent
@@ -116,7 +154,7 @@ def test_the_summary_has_the_fastest_repetition_of_each_row_once(tmp_path):
 
 def test_a_run_that_measured_nothing_says_so_last(tmp_path, capsys, monkeypatch):
     monkeypatch.setenv("CUDA_VISIBLE_DEVICES", "")
-    (tmp_path / "summary.json").write_text("an earlier run's")
+    assert bench(tmp_path, "returns", "--filter=gae/1024") == 0
     device_rows = [row.name for row in rows_of_programs([PRL.parent / "benchmarks/gpu_launches"])]
     name = next(short_name(name) for name in device_rows if "host" not in name)
     assert bench(tmp_path, "gpu_launches", f"--filter=^{name}$") == 0
