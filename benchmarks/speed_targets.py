@@ -112,7 +112,9 @@ def chosen_groups(names: str, passes: int) -> list[str]:
 
 def check_programs(setting: Setting, groups: list[str]) -> None:
     needed: list[tuple[Path, str]] = []
-    if {"split_gradients", "agreement", "exchanges"} & set(groups):
+    if "split_gradients" in groups:
+        needed.append((setting.benchmark_programs / "limits/message_passing", "`make build`"))
+    if {"agreement", "exchanges"} & set(groups):
         needed.append((setting.benchmark_programs / "agreement", "`make build`"))
     if "agreement" in groups:
         needed.append((setting.benchmark_programs / "parameter_server", "`make build`"))

@@ -47,6 +47,7 @@ def is_own(path: Path) -> bool:
 
 
 def check_own(path: Path, *companions: Path) -> None:
-    """Raises ForeignFileError if `path` exists, and neither it nor a file that is written along with it is prl's."""
-    if path.exists() and not any(map(is_own, (path, *companions))):
+    """Raises ForeignFileError if `path` holds something, and neither it nor a file written along with it is prl's."""
+    holds_nothing = not path.is_file() or path.read_bytes() in (b"", b"{}")
+    if not holds_nothing and not any(map(is_own, (path, *companions))):
         raise ForeignFileError(f"{path} is not prl's and would be replaced: move it, or give another --output")

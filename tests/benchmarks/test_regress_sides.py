@@ -265,6 +265,7 @@ def test_the_threshold_is_given_in_per_cent() -> None:
 
 def test_bad_input_is_no_regression(tmp_path: Path) -> None:
     (tmp_path / "report.md").write_text("no regression")  # the last check's, which says nothing of this one
+    write_record(tmp_path / "record.json", Check({}, {}, {}, first={}))
     words = [sys.executable, "-m", "benchmarks.regress", "--base", "no-such-commit", "--output", str(tmp_path)]
     answer = subprocess.run(words, cwd=ROOT, capture_output=True, text=True)
     assert answer.returncode == 2
