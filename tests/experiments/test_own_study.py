@@ -171,6 +171,12 @@ def test_it_cannot_stand_in_for_a_built_in_study_or_claim():
         check_distinct([study_named("communication"), study_of(STUDY + claim)])
 
 
+def test_a_further_study_of_the_suite_leaves_it_its_name_and_its_page(monkeypatch):
+    monkeypatch.setattr("experiments.planning.study.has_module", lambda _: True)
+    study = study_of(STUDY, "architectures.toml")
+    assert study.name == "architectures" and study.standard
+
+
 def test_it_runs_alone_from_another_folder_resumes_and_replaces_no_other_results(call):
     Path("there").mkdir()
     Path("there/options.toml").write_text("gamma = 0.5")
