@@ -50,7 +50,7 @@ def test_all_bars_have_one_scale_and_the_phases_of_their_run(records):
 
 @pytest.mark.parametrize(
     ("serial", "auto", "winner", "is_close"),
-    [(40, 10, "--workers auto", False), (40, 20.5, "--collect threads", True), (10, 30, "serial", False)],
+    [(30, 16, "--workers auto", False), (40, 20.5, "--collect threads", True), (10, 30, "serial", False)],
 )
 def test_the_fastest_mode_is_named_and_so_is_one_within_the_noise(records, serial, auto, winner, is_close):
     group = scripted(records, serial=(serial, 1, 1), threads=(20, 1, 1), auto=(auto, 1, 1))
