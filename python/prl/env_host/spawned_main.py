@@ -21,6 +21,4 @@ def __getattr__(name: str) -> Any:
             if path := os.environ.get(variable):
                 pickled.read(path, name, "give py:FILE:CALLABLE")
         caller.register_missing()
-    if original not in names:
-        raise AttributeError(f"module '__main__' has no attribute {name!r}")
-    return names[original]
+    return script_names.original_of(name)
