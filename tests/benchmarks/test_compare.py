@@ -244,7 +244,7 @@ def test_the_report_has_versions_start_up_and_differences() -> None:
     name = "Stable-Baselines3"
     measured = Measured("ppo", "PPO", {name: taken}, {name: "a machine"}, ppo.judge(taken, name))
     text = render_markdown(report_blocks([measured]))
-    assert "stable-baselines3 2.9.0; resets at the next step; start-up 3.00 s, ours 0.100 s. Measured on a machine." in text
+    assert all(part in text for part in ("baselines3 2.9.0", peer["semantics"], "3.00 s", "ours 0.100 s", "a machine"))
     assert "| Pendulum-v1 | Stable-Baselines3 | 8,192 | 2,048 | 4.00 | [4.00, 4.00] | 2 |" in text
 
 

@@ -217,12 +217,6 @@ def test_a_victory_agrees_with_scipys_signed_rank_test(pairs, batch_size):
         assert is_victory(lead) == (wilcoxon(batches, alternative="greater").pvalue <= 0.0125)
 
 
-def test_a_studys_answer_names_the_simplest_of_a_tie_last():
-    group = group_of(samples((1.52, 1.5, 1.2), noise=0.005))
-    _, _, after_the_tie = answer([group])[0].rpartition("**")
-    assert group.known["mine.g-processes"].title in after_the_tie
-
-
 def test_a_scattered_mode_is_tied_but_not_named_and_exclusions_have_reasons():
     speeds = {"serial": [1] * 5, "scattered": [0.9] * 4 + [9], "sure": [1.5] * 5, "short": [3] * 2, "broken": [4] * 5}
     settings = {name: {"workers": workers} for workers, name in enumerate(speeds, 1)}

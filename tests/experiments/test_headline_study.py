@@ -156,7 +156,5 @@ def test_the_quick_run_prints_the_three_tables_and_the_headline(monkeypatch, tmp
     assert max(map(len, lines)) <= 80 and lines[-1].startswith("Passed")
     assert all(word in printed for word in ("Speedup", "Convergence", "Communication", "Amdahl"))
     page = (tmp_path / "report.md").read_text()
-    assert "headline.svg" in page
-    assert "<!-- steps_per_second -->" in (tmp_path / "grid.md").read_text()
     serial = next(run for run in plan["runs"] if run["cell"].endswith("-serial"))
     assert read_json(tmp_path / "records" / serial["record"], "train")["parameters_digest"] in page

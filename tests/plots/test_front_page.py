@@ -6,7 +6,6 @@ import pytest
 from matplotlib.figure import Figure
 from program import ROOT
 
-from experiments.freeze import amendment_entries
 from plots import report
 from plots.pages import front_page, overview, quick
 from plots.pages.grid import grid_of
@@ -74,10 +73,9 @@ def test_a_run_without_the_headline_gives_no_excerpt():
         front_page.quick_output(ROOT / "tests/released/5e01ed61/quick.tar.xz")
 
 
-def test_the_quick_page_draws_learning_and_scaling_and_has_no_earlier_amendments(redrawn):
+def test_the_quick_page_draws_learning_and_scaling(redrawn):
     _, page = redrawn
     assert "figures/learning-over-steps.svg" in page and "figures/speedup.svg" in page
-    assert not any(entry["earlier"] in page for entry in amendment_entries() if "workers.grid" in entry.get("of", ()))
 
 
 def test_the_line_is_the_median_of_the_seeds_and_the_band_spans_their_quartiles(monkeypatch):

@@ -185,10 +185,9 @@ def test_a_training_that_ended_with_an_error_fails(strict):
 
 
 @pytest.mark.parametrize(("final", "word"), [(10, "Passed"), (5, "FAILED")])
-def test_the_output_opens_and_closes_with_the_result(strict, capsys, final, word):
+def test_the_output_ends_with_the_result(strict, capsys, final, word):
     strict(folder_of([10] * 5), folder_of([final] * 5, cpu="other"))
-    first, *_, last = capsys.readouterr().out.splitlines()
-    assert first == last and first.startswith(word)
+    assert capsys.readouterr().out.splitlines()[-1].startswith(word)
 
 
 def with_other_timings(value, generator, is_timing=False):

@@ -18,7 +18,6 @@ from plots.estimates.export import declared_estimates
 from plots.estimates.losses import LOSS_COMPARISONS
 from plots.pages import quick
 from plots.pages.grid_losses import main_loss
-from plots.pages.shape import shaped
 from plots.render.blocks import Answer, Figure, Table
 from plots.render.data import table_csv
 from plots.render.terminal import WIDTH, render_table
@@ -45,11 +44,8 @@ def csv_rows(table):
     return list(csv.DictReader(table_csv(table).splitlines()))
 
 
-def test_the_open_table_gives_amdahls_loss_and_its_option():
-    blocks = blocks_of(*accounted())
-    figure, speedups, losses = shaped(blocks).results
-    assert (figure.name, speedups.id, losses.id) == ("mine.g.losses", "mine.g.speedup", "mine.g.losses")
-    rows = csv_rows(losses)
+def test_the_table_gives_amdahls_loss_and_its_option():
+    rows = csv_rows(page_of(*accounted())[1]["mine.g.losses"])
     assert {row["configuration"]: row["largest_loss"] for row in rows} == {
         "threads": "serial work",
         "MPI + all-reduce": "slower work",

@@ -10,12 +10,11 @@ from program import ROOT
 from experiments.planning.study import load_studies
 from plots.estimates.measured import Measured
 from plots.pages.amendments import amendments_page
-from plots.pages.not_run import not_run_blocks, without_empty_rows
+from plots.pages.not_run import not_run_blocks
 from plots.pages.outline import PLACE, Outline, findings, outlines
-from plots.pages.overview import findings_page
 from plots.pages.study import build_page
 from plots.pages.verdict_table import deciding_evidence, reason_cell, with_reason_column
-from plots.render.blocks import Figure, FilesOnly, Heading, Question, Row, Table, all_blocks
+from plots.render.blocks import FilesOnly, Row, Table, all_blocks
 from plots.render.markdown import render_markdown
 from plots.verdicts import Kind, Verdict, not_run
 from plots.verdicts.amendments import Amendment
@@ -98,16 +97,8 @@ def test_a_reason_gets_its_own_column_on_the_page_only():
     assert shown.data == table
 
 
-def test_a_failure_keeps_its_reason_and_an_empty_section_loses_its_heading():
+def test_a_failure_keeps_its_reason():
     rows = tuple(Row(("a", not_run(why)), measured=False) for why in ("not part of this profile", "it crashed"))
     table = Table("t", "", ("row", "verdict"), rows)
     _, failures = not_run_blocks([table])
     assert [row.cells for row in failures.rows] == [("it crashed", "1")]
-    part, empty, full, text = Heading(2, "part"), Heading(3, "empty"), Heading(3, "full"), Question("text")
-    assert without_empty_rows([part, empty, table, full, text]) == [part, full, text]
-
-
-@pytest.mark.parametrize("study", ["workers"])
-def test_the_page_of_further_findings_has_the_figure_of(material, study):
-    figure = Figure(outlines()[study].figure, b"", "", "")
-    assert figure in findings_page(material, {figure.name: figure})

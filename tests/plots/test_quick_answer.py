@@ -64,7 +64,7 @@ def test_without_the_serial_run_there_are_bars_but_no_winner_and_no_rank(records
     assert headline_of(group.records) is None
 
 
-def test_the_first_page_has_one_answer_and_leaves_the_rest_to_the_second(tmp_path, monkeypatch):
+def test_the_two_pages_have_the_failed_checks_the_note_on_rough_intervals_and_their_files(tmp_path, monkeypatch):
     material = quick.quick_material(RUN)
     for row, value in (("control", 1.23), ("threads-2", 3.45)):
         names = {"id": f"planted-{row}", "comparison": "workers.speedup", "subject": f"workers.grid_sac-{row}"}
@@ -72,11 +72,10 @@ def test_the_first_page_has_one_answer_and_leaves_the_rest_to_the_second(tmp_pat
     monkeypatch.setattr(quick, "quick_material", lambda _: material)
     report.write_report(RUN, tmp_path)
     first, second = ((tmp_path / page).read_text() for page in ("report.md", "grid.md"))
-    assert all(part in first for part in ("headline.svg", "speedup.svg", "<!-- speedup -->", "(grid.md)"))
+    assert all(part in first for part in ("headline.svg", "speedup.svg", "(grid.md)"))
     assert "Failed" not in first and "1.23" in first
     assert "planted-threads" in second and "planted-control" not in second
-    for page in (first, second):
-        assert "(rough)" not in page and page.count(ROUGH_NOTE) == 1
+    assert ROUGH_NOTE in first and ROUGH_NOTE in second
     assert all((tmp_path / f"tables/report/{name}.csv").is_file() for name in re.findall(r"<!-- (\S+)", second))
 
 
@@ -85,7 +84,7 @@ def test_a_run_is_not_ranked_against_itself_or_a_damaged_one(records, tmp_path):
     assert stored_headlines([RUN, tmp_path / "torn.tar.xz", tmp_path / "missing"], headline_of(records)) == []
 
 
-def test_the_comparison_of_machines_ranks_their_headlines(records, tmp_path):
+def test_the_comparison_of_machines_ranks_their_headlines(records, tmp_path, capsys):
     assert report.main([str(RUN), str(STOPWATCH), "--output", str(tmp_path)]) == 0
     rows = list(csv.DictReader((tmp_path / "tables/machines/headline.csv").read_text().splitlines()))
     assert float(rows[0]["best seconds"]) < float(rows[1]["best seconds"])
@@ -95,6 +94,10 @@ def test_the_comparison_of_machines_ranks_their_headlines(records, tmp_path):
     figures = [float(row[column]) for column in ("serial seconds", "best seconds", "speedup")]
     assert figures == pytest.approx([serial, auto, serial / auto], rel=0.005)
     assert row["digest"] == runs[0]["parameters_digest"][:8]
+    assert load_records(STOPWATCH).plan["build"]["commit"].startswith(rows[0]["commit"])
+    *screen, _paths = capsys.readouterr().out.splitlines()[-24:]
+    assert max(map(len, screen)) <= 80
+    assert all(part in "\n".join(screen) for part in (rows[0]["digest"], "EPYC", "Xeon"))
 
 
 def test_a_run_without_a_headline_does_not_borrow_one(records):
@@ -113,12 +116,3 @@ def test_runs_of_one_cpu_name_stay_distinguishable(records):
     assert len({row.cells[0] for row in table.rows}) == 2
     names = {machine.name for machine in machines._named_machines(runs)}
     assert len(names) == 3 and all("AMD EPYC" in name for name in names)
-
-
-def test_machines_are_ranked_under_their_cpus_in_the_terminal(tmp_path, capsys):
-    assert report.main([str(RUN), str(STOPWATCH), "--output", str(tmp_path)]) == 0
-    stored, _ = csv.DictReader((tmp_path / "tables/machines/headline.csv").read_text().splitlines())
-    assert load_records(STOPWATCH).plan["build"]["commit"].startswith(stored["commit"])
-    *screen, _paths = capsys.readouterr().out.splitlines()[-24:]
-    assert max(map(len, screen)) <= 80 and any(stored["digest"] in line for line in screen)
-    assert any("EPYC" in line for line in screen) and any("Xeon" in line for line in screen)

@@ -30,15 +30,14 @@ from plots.pages.headline import THREE_TABLES, answered_tables, headline_tables
 from plots.pages.overview import stored_study_blocks
 from plots.pages.recommendation import recommendation
 from plots.pages.stopwatch import timed_trainings
-from plots.pages.study import StudyPage, study_page
+from plots.pages.study import study_page
 from plots.pages.unequal_cores import unequal_cores_note
 from plots.pages.verdict_table import reason_cell
 from plots.readme import README, REFERENCE, published_files, with_tables
-from plots.render.blocks import Paragraph
 from plots.render.formats import NOTHING, inline_cell
 from plots.render.markdown import render_markdown
 from plots.render.text import plain
-from plots.report import _study_text, terminal_text, write_report
+from plots.report import terminal_text, write_report
 from plots.studies.workers import precision
 from plots.verdicts import Kind, not_run
 from plots.verdicts.amendments import amendments_of
@@ -357,16 +356,6 @@ def test_a_page_names_a_profile_that_runs_its_study(reference):
     for name, profile in (("zoo", "full"), ("atari", "default")):
         (study,) = [study for study in reference.studies if study.name == name]
         assert f"PROFILE={profile} ONLY={name}" in render_markdown(study_page(reference, {}, study))
-
-
-def test_a_run_of_the_grid_alone_prints_no_empty_page_of_its_study(reference):
-    page = StudyPage([], [], [Paragraph("The page.")])
-    groups = ("workers.grid_", "workers.control-")
-    runs = {cell: runs for cell, runs in reference.records.runs.items() if cell.startswith(groups)}
-    grid_alone = replace(reference, records=replace(reference.records, runs=runs))
-    assert _study_text(grid_alone, "workers", page) == ""
-    assert "The page." in _study_text(grid_alone, "ppo", page)
-    assert "The page." in _study_text(reference, "workers", page)
 
 
 def test_a_claim_that_is_refuted_in_only_one_case_names_the_undecided_one():

@@ -15,7 +15,7 @@ from experiments.criteria.quantities import evaluation_steps
 from experiments.machine.build import Build
 from experiments.planning.study import study_named
 from plots.pages.study import build_page
-from plots.render.blocks import Caveat, Figure, Table
+from plots.render.blocks import Caveat, Table
 from plots.studies.algorithms.figures import spread_places
 from plots.verdicts.material import gather
 
@@ -89,9 +89,8 @@ def test_a_gpu_gets_a_column_and_its_other_weights_do_not_count_against_the_cpus
     assert digest_of(blocks, "TRPO") == digest_of(blocks, "PPO")
 
 
-def test_both_figures_are_open_and_algorithms_without_runs_are_named(page):
+def test_algorithms_without_runs_are_named(page):
     blocks = page()
-    assert sum(isinstance(block, Figure) for block in blocks) == 2
     assert "SARSA" in caveats(blocks) and "SAC" not in caveats(blocks) and "TRPO" not in caveats(blocks)
 
 

@@ -13,6 +13,9 @@ from experiments.planning.study import load_studies, study_named
 from experiments.released.cell import load_cells
 from plots.estimates.estimates import FinalRecords
 from plots.pages.headline import answered_tables, document_blocks
+from plots.render.blocks import Table
+from plots.render.data import table_csv
+from plots.render.markdown import render_markdown
 from plots.studies.ppo import learning_figures, timing_figures
 from plots.studies.ppo.convergence_tables import convergence_tables
 from plots.studies.ppo.programs import programs_table
@@ -132,28 +135,21 @@ def test_the_cost_that_balances_a_pipeline_stays_that_of_preset_d4():
     assert step_costs(stored | {"parameters": 2 * D4_PARAMETERS}).learning == pytest.approx(0.5e-4)
 
 
-def shown_with_reasons(answered, reasons):
-    """The table and the paragraph after it, if its rows are not comparable for these reasons."""
+@pytest.mark.parametrize(
+    ("index", "reasons"), [(0, ["Shared"] * 4), (0, ["Shared"] * 3 + ["Other"]), (3, ["First", "Second", "Second"])]
+)
+def test_the_page_and_the_csv_file_keep_the_reason_of_every_verdict(material, index, reasons):
+    answered = answered_tables(material)[index]
     rows = []
     for row, reason in zip(answered.table.rows, reasons, strict=False):
         cells = verdict_cells(Verdict(Kind.NOT_COMPARABLE, reason))
         rows.append(replace(row, cells=(*row.cells[:-2], *cells.values())))
-    return document_blocks([replace(answered, table=replace(answered.table, rows=tuple(rows)))], {})[4:6]
-
-
-def test_a_verdict_that_all_rows_share_is_one_sentence_and_stays_in_the_csv_file(material):
-    speed = answered_tables(material)[0]
-    table, paragraph = shown_with_reasons(speed, ["Shared"] * 4)
-    assert "verdict" not in table.columns and "verdict" in table.data.columns
-    assert paragraph.text.count("Shared") == 1 and speed.limit in paragraph.text
-    table, _ = shown_with_reasons(speed, ["Shared"] * 3 + ["Other"])
-    assert "verdict" in table.columns
-
-
-def test_verdicts_that_differ_are_sentences_that_name_their_rows(material):
-    reasons = ["First", "Second", "Second"]
-    table, paragraph = shown_with_reasons(answered_tables(material)[3], reasons)
-    assert "verdict" not in table.columns
-    for row, reason in zip(table.rows, reasons, strict=True):
-        (sentence,) = [sentence for sentence in paragraph.text.split(". ") if row.cells[0] in sentence]
-        assert reason in sentence
+    blocks = document_blocks([replace(answered, table=replace(answered.table, rows=tuple(rows)))], {})
+    (table,) = (block for block in blocks if isinstance(block, Table))
+    page = render_markdown(blocks)
+    assert all(reason in page and reason in table_csv(table) for reason in reasons)
+    assert "verdict" in table_csv(table).splitlines()[0] and answered.limit in page
+    if len(set(reasons)) > 1:
+        statements = page.replace(". ", "\n").splitlines()
+        for row, reason in zip(rows, reasons, strict=True):
+            assert any(row.cells[0] in statement and reason in statement for statement in statements)

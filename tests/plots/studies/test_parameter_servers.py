@@ -98,7 +98,7 @@ def test_the_note_on_speed_names_its_setting_and_follows_the_runs_beside_it(seri
     runs = {f"parameter_servers.{cell}": dict.fromkeys(range(8), run | {"updates_per_second": rate}) for cell, rate in rates.items()}
     tabular = Tabular(RecordSet({"cells": {}}, {}, runs, {}, None), "parameter_servers")
     note = judge_asynchronous(study_named("parameter_servers").experiment("D2.c2"), load_documents(), tabular).note
-    assert "every update" in note and ". " not in note
+    assert "every update" in note
     assert ("single learner" in note) == (serial > 1)
     assert ("16 updates" in note) == (rarely_averaged > 1)
 

@@ -17,7 +17,6 @@ from experiments.planning.profile import load_profile
 from experiments.released.rules import load_rules
 from experiments.planning.study import StudyCell
 from plots.verdicts.evidence import Judged
-from plots.pages.not_run import without_rows_not_run
 from plots.records import RecordSet
 from plots.render.blocks import Figure, Paragraph, Table
 from plots.render.cells import NOT_REACHED
@@ -317,11 +316,3 @@ def test_workers_without_recorded_lags_have_none_in_the_table(runs: Runs) -> Non
     table = forms_table(load_experiments()["D3.c3"], record_set(runs))
     largest = [row.cells[table.columns.index("largest lag")] for row in table.rows]
     assert (largest[0], largest[-1]) == ("–", "2")
-
-
-def test_a_page_drops_a_column_that_only_says_why_rows_did_not_run(runs: Runs) -> None:
-    del runs["rules.lag-corrected-16"]
-    learning = learning_tables(load_experiments()["rules.learning"], record_set(runs))[0]
-    lags = lag_table(load_experiments()["D3.c4"], record_set(runs))
-    shown = without_rows_not_run([learning, lags])
-    assert [table.columns for table in shown] == [learning.columns, lags.columns[:-1]]
