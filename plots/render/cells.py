@@ -13,6 +13,7 @@ from prl.statistics import Estimate
 NOTHING = "\N{EN DASH}"
 NOT_REACHED = "not reached"
 TOO_UNCERTAIN = "too uncertain"
+_IMPLAUSIBLE_FACTOR = 1000
 
 
 @dataclass(frozen=True)
@@ -68,8 +69,10 @@ def unreached_cell(estimate: Estimate) -> str:
 
 
 def says_nothing(estimate: Estimate) -> bool:
-    """Whether the interval excludes no value at all, as [0, ∞] does for a ratio."""
-    return estimate.low in (0, -math.inf) and estimate.high == math.inf and not unreached_cell(estimate)
+    """Whether the interval excludes no plausible value, as [0, ∞] and [0.0001, 5000] do for a ratio."""
+    has_no_low = estimate.low == -math.inf or 0 <= estimate.low < 1 / _IMPLAUSIBLE_FACTOR
+    has_no_high = estimate.high == math.inf or estimate.high > _IMPLAUSIBLE_FACTOR * max(1, estimate.value)
+    return has_no_low and has_no_high and not unreached_cell(estimate)
 
 
 def unless_uncertain(figure: str, estimate: Estimate) -> str:

@@ -60,7 +60,8 @@ def test_an_estimate_whose_interval_says_nothing_is_neither_drawn_nor_written(dr
     interval_figure("dots", "gain", [("a", empty)])
     assert not any("0.733" in text.get_text() for text in drawings[0].findobj(Text))
     assert not [line for line in drawings[0].axes[0].lines if line.get_marker() == "o"]
-    assert line_through("", BLUE, {2: empty, 4: Estimate(2, 1, math.inf, 5)}).x == [4]
+    points = {1: Estimate(0.25, 1e-7, 4e5, 2), 2: empty, 4: Estimate(2, 1, math.inf, 5), 8: Estimate(3e3, 0, 5e3, 5)}
+    assert line_through("", BLUE, points).x == [4, 8]
 
 
 def test_schedules_and_three_ways_say_in_the_drawing_what_is_emulated_and_whether_it_has_intervals(
