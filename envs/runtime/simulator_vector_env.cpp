@@ -100,8 +100,12 @@ void SimulatorVectorEnv::step(const float* actions) {
     if (arrays_.commands[i] == SimulatorCommand::kIdle) continue;
     if (arrays_.commands[i] == SimulatorCommand::kLastStep) reached_time_limit_ = true;
     const bool ended = ends_the_game(arrays_.ends[i]);
-    // Nothing is learned from the last observation of an episode that has terminated.
-    if (arrays_.ends[i] == kTruncated) check_observation(arrays_.final_observations, i, kOfStep);
+    // Nothing is learned from a terminal observation, so it need not be finite. A huge one still gets its warning.
+    const float* last = arrays_.final_observations + area(i, setting_.observation_size);
+    const auto is_finite = [](float value) { return std::isfinite(value); };
+    if (arrays_.ends[i] == kTruncated || (ended && std::all_of(last, last + setting_.observation_size, is_finite))) {
+      check_observation(arrays_.final_observations, i, kOfStep);
+    }
     check_observation(arrays_.observations, i, ended ? kOfReset : kOfStep);
     check_reward(i);
     Episodes& episodes = episodes_[static_cast<std::size_t>(i)];

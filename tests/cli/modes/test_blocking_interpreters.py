@@ -158,7 +158,8 @@ def test_other_steps_get_no_more_interpreters_than_cores(folders, name):
 
 
 def test_a_run_that_has_no_choice_takes_no_further_steps(folders):
-    train(folders[0], "--env py:simulators.py:Remote", ROUNDS, "--envs 2 --workers auto", environment=SLOW)
+    options = "--envs 2 --workers auto --replay-check false"
+    train(folders[0], "--env py:simulators.py:Remote", ROUNDS, options, environment=SLOW)
     assert not (folders[0] / "steps-0").exists()
 
 
