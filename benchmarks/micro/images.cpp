@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstring>
+#include <numeric>
 #include <string>
 #include <vector>
 
@@ -82,6 +83,20 @@ void forward(benchmark::State& state, Batching batching, int rows) {
   require(state, {.flops = rows * forward_flops(pass.layout)});
 }
 
+// The loss is half the sum of the squared outputs. Scaling all parameters must change it as the gradient predicts.
+bool predicts_the_loss(DifferentiableNetwork& network, Pass& pass, int rows, std::span<const float> gradient) {
+  constexpr float kScale = 1.001F;
+  const auto loss = [&] {
+    network.forward(pass.parameters.data(), pass.images.data(), rows, pass.heads.data(), pass.values.data());
+    return (square_sum(pass.heads.span()) + square_sum(pass.values.span())) / 2;
+  };
+  const double before = loss();
+  const double change =
+      (kScale - 1) * std::inner_product(gradient.begin(), gradient.end(), pass.parameters.data(), 0.0);
+  for (float& parameter : pass.parameters.span()) parameter *= kScale;
+  return std::abs((loss() - before) / change - 1) < 0.02;
+}
+
 void gradient(benchmark::State& state, int rows, const NetworkSpec& spec) {
   Pass pass(rows, spec);
   const auto network = make_network(Backpropagation::kFlat, pass.layout, rows);
@@ -93,7 +108,7 @@ void gradient(benchmark::State& state, int rows, const NetworkSpec& spec) {
   run();
   std::ranges::fill(sum.span(), 0.0F);
   while (state.KeepRunning()) run();
-  if (!std::isnormal(square_sum(sum.span()))) state.SkipWithError("the gradient is zero or not finite");
+  if (!predicts_the_loss(*network, pass, rows, sum.span())) state.SkipWithError("the gradient is wrong");
   set_rate(state, "images/s", static_cast<double>(state.iterations()) * rows);
   require(state, {.flops = rows * gradient_flops(pass.layout)});
 }
