@@ -45,6 +45,7 @@ def messages_figure(microseconds: Curves, gigabytes_per_second: Curves) -> Figur
             axes.xaxis.set_major_formatter(EngFormatter(unit="B"))
         canvas.legend()
         caption = "Latency is half of a round trip. Bandwidth is that of 64 messages in a row."
+        caption += " Bands are wide if launches differ, as when a virtual machine's cores share a cache only at times."
         return canvas.figure(caption, "Latency and bandwidth over a message's size, for threads, processes and MPI")
 
 

@@ -42,11 +42,11 @@ def _span(ratios: Mapping[Key, Estimate]) -> str:
     return f"about {least}" if least == most else f"{least} to {most}"
 
 
-def _where_no_lead(library: str, leads: Mapping[str, Estimate]) -> str:
+def _where_no_lead(library: str, leads: Mapping[str, Estimate], than: str = "") -> str:
     """Says where the library wins, and where an interval of prl's lead includes 1."""
     wins = [work for work, lead in leads.items() if lead.high < 1]
     undecided = [work for work, lead in leads.items() if work not in wins and not lead.low > 1]
-    text = f" {library} is faster for {_listed(wins)}." if wins else ""
+    text = f" {library} is faster{than} for {_listed(wins)}." if wins else ""
     if len(undecided) == len(leads):
         text += f" The intervals show no lead over {library} anywhere."
     elif undecided:
@@ -102,7 +102,8 @@ def _all_reduce(samples: Samples) -> list[Block]:
     shared = _known({gradient: speedups["mpi_shared_memory", gradient] for gradient in rows.GRADIENTS})
     direct = _known({size: speedups["mpi", gradient] for gradient, size in rows.GRADIENTS.items()})
     answer = f"Ranks sum {_span(shared)} times as fast as `MPI_Allreduce` in shared memory, and {_span(direct)} times"
-    answer += f" as fast with prl's direct messages.{_where_no_lead('`MPI_Allreduce`', direct)}"
+    answer += " as fast with prl's direct messages."
+    answer += _where_no_lead("`MPI_Allreduce`", direct, " than those messages")
     limit = (
         "prl's rows also compute the norm of the sum, for which its messages need a second, tiny collective. They sum "
         "in a fixed order. MPI promises no order, which matters only with more than two ranks."
@@ -245,7 +246,7 @@ def _in_trainings(samples: Samples) -> list[Block]:
         raise NotMeasuredError
     near = len(lines) - sum(map(len, apart.values()))
     answer = f"For {near} of {len(lines)} parts, the benchmark and a training agree within a factor of two."
-    reasons = [Paragraph(f"They differ by more for {_listed(parts)}. {reason}") for reason, parts in apart.items()]
+    reasons = [Paragraph(f"The times are further apart for {_listed(parts)}. {why}") for why, parts in apart.items()]
     method = (
         "A short run of `prl train` follows each benchmark, and `benchmarks/parts/trainings.py` has its options. Each "
         "time is a median. For messages and all-reduce, the benchmark's time is without the writing and reading. A "
