@@ -293,7 +293,8 @@ def main() -> int:
     print(f"modes: {len(chosen)} modes, {arguments.passes} launches each; a line follows every launch", flush=True)
     budget = arguments.budget if arguments.passes >= FEWEST_LAUNCHES else 0.0
     kept = arguments.output / "study"
-    check_own(arguments.output / "modes.json")
+    for name in ("modes.json", "study/report.html", "study/estimates.json", "study/records/calibration.json"):
+        check_own(arguments.output / name)
     for name in ("modes.toml", "report.md", "records/plan.json"):
         check_own(kept / name, kept / "records/plan.json")
     try:

@@ -120,7 +120,7 @@ def main(words: Sequence[str] | None = None) -> int:
     output.mkdir(parents=True, exist_ok=True)
     report = output / "report.md"
     if report.is_file() and not report.read_bytes().startswith(f"# {TITLE}\n".encode()):
-        check_own(report, *output.glob("*.*.json"))
+        check_own(report)
     failures = [] if arguments.report_only else measure_all(arguments, groups, peers, output)
     with unpacked(output) as samples:
         measured = [read_measured(name, samples) for name in GROUPS]

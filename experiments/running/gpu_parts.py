@@ -160,6 +160,7 @@ def main() -> int:
     parts = [part for part, program in programs.items() if program]
     result = GpuResult(options.results, options.output, options.commit, parts)
     try:
+        result.check_own_files()
         status = _run_parts(options, result)
     except KeyboardInterrupt:
         _warn("stopped; the finished rows are kept")

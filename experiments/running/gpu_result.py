@@ -6,6 +6,7 @@ A machine that has only the kernels runs this file with any Python 3, so it impo
 from __future__ import annotations
 
 import json
+import tarfile
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +17,7 @@ STUDY = "gpu"
 STAND_IN = "a stand-in took the GPU's place, so its timings are not reported"
 ALL_CORES = "cpu_all_cores"
 _HOST_DEVICE = "the processor in the device's place"
+_KEYS_OF_EVERY_RELEASE = (b'"context"', b'"device"', b'"benchmarks"')
 
 
 def is_stand_in(device: str | None) -> bool:
@@ -81,6 +83,13 @@ def _plan_without_runs(context: dict[str, Any]) -> dict[str, Any]:
     }
 
 
+def _has_plan(path: Path) -> bool:
+    if not tarfile.is_tarfile(path):
+        return False
+    with tarfile.open(path) as archive:
+        return any(Path(name).name == "plan.json" for name in archive.getnames())
+
+
 class GpuResult:
     """The document's context lists the parts that are `unfinished`, and says whether the device was a `stand_in`."""
 
@@ -97,6 +106,15 @@ class GpuResult:
     @property
     def archive(self) -> Path:
         return self.output / ("packed-stand-in.tar.xz" if self.context.get("stand_in") else "packed.tar.xz")
+
+    def check_own_files(self) -> None:
+        """Raises ValueError if a user's file has the name of one that the run writes."""
+        documents = filter(Path.is_file, (self.file, self.output / "records" / FILE_NAME))
+        foreign = [path for path in documents if not all(key in path.read_bytes() for key in _KEYS_OF_EVERY_RELEASE)]
+        archives = [self.output / f"{age}packed{end}.tar.xz" for age in ("", "earlier-") for end in ("", "-stand-in")]
+        foreign += [path for path in archives if path.is_file() and not _has_plan(path)]
+        if foreign:
+            raise ValueError(f"{foreign[0]} is not prl's and would be replaced: move it, or give another folder")
 
     def describe_device(self, context: dict[str, Any]) -> None:
         self.context = {**context, **self.context, "stand_in": is_stand_in(context["device"])}

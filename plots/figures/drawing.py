@@ -122,7 +122,7 @@ def _allow_powers_on_ticks(drawing: Drawing) -> None:
                     label.set_parse_math(isinstance(formatter, LogFormatter | ScalarFormatter))
 
 
-def _saved(drawing: Drawing, form: str, metadata: dict[str, None], margin: float) -> bytes:
+def _saved(drawing: Drawing, form: str, metadata: dict[str, str | None], margin: float) -> bytes:
     buffer = io.BytesIO()
     # The layout may add further numeric ticks.
     with matplotlib.rc_context({"text.parse_math": True}):
@@ -152,6 +152,6 @@ def svg_bytes(drawing: Drawing, *, fit: bool = False) -> bytes:
     svg = compact_svg(_saved(drawing, "svg", {"Date": None}, margin))
     if _with_pdf.get():
         svg = SvgWithPdf(svg)
-        svg.pdf = _saved(drawing, "pdf", {"CreationDate": None}, margin)
+        svg.pdf = _saved(drawing, "pdf", {"Creator": "prl", "CreationDate": None}, margin)
     plt.close(drawing)
     return svg

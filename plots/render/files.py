@@ -73,11 +73,11 @@ def write_files(output: Path, files: Files) -> None:
             raise ValueError(f"{name} is no name for a file of the report")
         if not path.is_file() or path.read_bytes() == (content.encode() if isinstance(content, str) else content):
             continue
-        if path.suffix in (".json", ".html", ".svg"):
-            check_own(path)
-        else:
+        companions = []
+        if path.suffix in (".md", ".csv"):
             companion = path.with_suffix(".html") if pages and path.suffix == ".md" else earlier_report
-            check_own(path, companion, output / "records/plan.tar.xz")  # Git has no HTML of a stored report.
+            companions = [companion, output / "records/plan.tar.xz"]  # Git has no HTML of a stored report.
+        check_own(path, *companions, note=". The records of the runs are kept.")
     for name, content in files.items():
         (output / name).parent.mkdir(parents=True, exist_ok=True)
         write_whole(output / name, content)

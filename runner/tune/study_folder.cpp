@@ -85,11 +85,18 @@ TrialResult result_from(const Json& json) {
   throw UsageError(fmt::format("{} is not prl's and would be lost: move it, or give another --output", path.string()));
 }
 
+// Whether the name begins as those of StudyFolder::file_of() do, such as 0012-0.log.
+bool is_named_like_a_trial(const std::string& name) {
+  const std::string stem = name.substr(0, name.find('.'));
+  return stem.find_first_not_of("-0123456789") == std::string::npos && std::ranges::count(stem, '-') == 1;
+}
+
 }  // namespace
 
 StudyFolder::StudyFolder(const fs::path& folder, const Json& plan, bool resume) : folder_(folder) {
   const fs::path plan_file = folder / "plan.json";
   const bool there = fs::exists(plan_file);
+  if (there && !read_json(plan_file).contains("search")) refuse_users_file(plan_file);
   if (there && !resume) {
     throw UsageError(fmt::format("{} has a study: give --resume to continue it, or another --output", folder.string()));
   }
@@ -102,7 +109,8 @@ StudyFolder::StudyFolder(const fs::path& folder, const Json& plan, bool resume) 
   } else {
     if (fs::exists(folder / "study.json")) refuse_users_file(folder / "study.json");
     for (const auto& entry : fs::directory_iterator(folder / "trials")) {
-      if (entry.path().extension() == ".checkpoint") refuse_users_file(entry.path());
+      const fs::path& path = entry.path();
+      if (path.extension() == ".checkpoint" || is_named_like_a_trial(path.filename().string())) refuse_users_file(path);
     }
     write_file_atomically(plan_file, text_of(plan));
   }

@@ -1,20 +1,28 @@
 """No command replaces a file that prl did not write, unless an option names that file."""
 
+import io
 import os
 import shutil
 import subprocess
 import sys
 
 import pytest
+from matplotlib.figure import Figure
 from program import PRL, ROOT
 
-from prl.own_files import is_own
+from plots.figures.drawing import figure_options, style, svg_bytes
+from plots.render.blocks import Row, Table
+from plots.render.files import write_files
+from plots.render.latex import render_latex
+from prl.own_files import ForeignFileError, is_own
 
 RELEASE = ROOT / "tests/released/90f9ecc5"
 BENCH = (
     f"benchmarks.run_all --build {PRL.parent} --filter encode/fp16/10000 --repetitions 1 --min-time 0.001 --output ."
 )
-MINE = '{"mine": 1}'
+TUNE = f"prl tune --study {RELEASE.with_name('f21396c9')}/study.toml --output ."
+GPU = "experiments.running.gpu_parts --kernels absent --seconds 1 --commit c --results . --output gpu"
+MINE = '{"kind": "ablation", "schema_version": 1}'
 
 
 def call(command, folder):
@@ -32,22 +40,56 @@ def call(command, folder):
         ("benchmarks.compare --report-only --output .", "report.md"),
         ("benchmarks.diagnosis causes --output .", "diagnosis_causes.json"),
         (f"benchmarks.modes --build {PRL.parent} --output .", "study/report.md"),
+        (f"benchmarks.modes --build {PRL.parent} --output .", "study/report.html"),
         ("benchmarks.regress --output .", "report.md"),
         ("benchmarks.regress.history_figure --history history.jsonl", "history.svg"),
         ("prl reproduce --profile smoke --output .", "report.md"),
         (f"prl report {RELEASE.with_name('da23f242')}/commands.tar.xz --output .", "report.md"),
-        (f"prl tune --study {RELEASE.with_name('f21396c9')}/study.toml --output .", "trials/mine.checkpoint"),
+        *((TUNE, name) for name in ("trials/mine.checkpoint", "trials/0000-0.record.json", "plan.json")),
+        *((GPU, name) for name in ("gpu_kernels.json", "gpu/packed.tar.xz")),
         (f"prl plot {RELEASE}/ppo.json", "plot.png"),
         ("prl export ppo.policy", "ppo.safetensors"),
     ],
 )
 def test_a_command_refuses_to_replace_a_users_file(tmp_path, command, name):
     shutil.copy(RELEASE / "ppo.policy", tmp_path)
-    (tmp_path / name).parent.mkdir(exist_ok=True)
+    # A sample of prl's is no evidence that the file beside it is prl's.
+    (tmp_path / "ppo.prl.json").write_text('{"kind": "comparison", "schema_version": 1}')
+    (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
     (tmp_path / name).write_text(MINE)
     outcome = call(command, tmp_path)
-    assert outcome.returncode == 2 and name in outcome.stderr
+    assert outcome.returncode == (1 if command == GPU else 2) and name in outcome.stderr
     assert (tmp_path / name).read_text() == MINE
+
+
+def test_the_regression_check_does_not_take_a_trainings_record_for_its_own(tmp_path):
+    shutil.copy(RELEASE / "ppo.json", tmp_path / "record.json")
+    (tmp_path / "report.md").write_text(MINE)
+    assert "record.json" in call("benchmarks.regress --base no-such-commit --output .", tmp_path).stderr
+    assert (tmp_path / "report.md").read_text() == MINE
+
+
+def drawing():
+    figure = Figure()
+    figure.subplots().plot([1, 2])
+    return figure
+
+
+def test_a_report_replaces_only_its_own_figures_and_latex_tables(tmp_path):
+    with figure_options({"pdf.fonttype": 3, "axes.grid": False}, pdf=True), style("a"):
+        svg = svg_bytes(drawing())
+    own = {"a.svg": svg, "a.pdf": svg.pdf, "a.tex": render_latex(Table("a", "A", ("x",), (Row(("1",)),)), "a")}
+    write_files(tmp_path, own | {"estimates.json": '{"kind": "estimates", "schema_version": 1}'})
+    write_files(tmp_path, dict.fromkeys(own, "new"))
+    users = {"a.tex": rb"\begin{table}"}
+    for form, date in (("svg", "Date"), ("pdf", "CreationDate")):
+        drawing().savefig(saved := io.BytesIO(), format=form, metadata={date: None})
+        users[f"a.{form}"] = saved.getvalue()
+    for name, content in users.items():
+        (tmp_path / name).write_bytes(content)
+        with pytest.raises(ForeignFileError, match="records"):
+            write_files(tmp_path, {name: "new"})
+        assert (tmp_path / name).read_bytes() == content
 
 
 def test_the_benchmarks_run_beside_a_users_summary_and_replace_that_of_a_release(tmp_path):
