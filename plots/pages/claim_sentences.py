@@ -10,6 +10,15 @@ from plots.render.cells import Bounds
 from plots.verdicts.evidence import Evidence
 
 _SENTENCES = tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8"))
+IN_FULL: list[str] = _SENTENCES["in_full"]
+NEEDS: dict[str, str] = _SENTENCES["needs"]
+
+
+def reworded(remark: str) -> str:
+    """A judge's remark in the words of the pages."""
+    for pattern, words in _SENTENCES["remarks"].items():
+        remark = re.sub(pattern, words, remark)
+    return remark
 
 
 def measurement_sentence(claim: str, row: Evidence) -> str:
@@ -21,5 +30,5 @@ def measurement_sentence(claim: str, row: Evidence) -> str:
         found = re.fullmatch(pattern, f"{row.where}: {quantity}")
         if found and re.search(r"\d", row.figure):
             terms = [_SENTENCES["terms"].get(group, group) for group in found.groups()]
-            return str(sentence).format(*terms, figure=figure)
+            return str(sentence).format(*terms, figure=figure, points=figure.replace(" %", ""))
     return f"For '{quantity}' ({row.where}), the result was {figure}."

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from plots.estimates.declared import built_in_studies
+from plots.pages.claim_sentences import reworded
 from plots.pages.standard.notes import listed
 from plots.render.blocks import Answer, Block, Figure, Heading, Paragraph, Table
 from plots.render.formats import NOTHING
@@ -54,11 +55,11 @@ def _verdicts_as_text(table: Table) -> str:
             sentence = _verdict_sentence(verdict.short(), str(reason))
             rows_of_sentence.setdefault(sentence, []).append(f"'{label}'")
     if len(rows_of_sentence) == 1:
-        return next(iter(rows_of_sentence))
+        return reworded(next(iter(rows_of_sentence)))
     labels_are_unique = len({row.cells[0] for row in table.rows}) == len(table.rows)
     if "" in rows_of_sentence or not labels_are_unique:
         return ""
-    return " ".join(f"For {listed(labels)}, {_as_clause(text)}" for text, labels in rows_of_sentence.items())
+    return reworded(" ".join(f"For {listed(labels)}, {_as_clause(text)}" for text, labels in rows_of_sentence.items()))
 
 
 def speedups_first(table: Table) -> Table:

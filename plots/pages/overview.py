@@ -22,7 +22,7 @@ from plots.verdicts.material import Material
 TITLE = "Parallel reinforcement learning, measured"
 FINDINGS_TITLE = "Further findings"
 _LEGEND = (
-    "Each reason states one deciding measurement, and the claim's link leads to the others. A verdict is 'emulated' if "
+    "Each reason states deciding measurements, and the claim's link leads to all of them. A verdict is 'emulated' if "
     "its runs had an added delay, and 'close' if another run may change it. A claim marked † depends on the machine."
 )
 _UNTESTED = "One marked ‡ had its criterion amended, and this run is no fresh test of today's criterion."

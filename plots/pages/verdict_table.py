@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from plots.estimates.measured import FAILED_CHECK
-from plots.pages.claim_sentences import measurement_sentence
+from plots.pages.claim_sentences import IN_FULL, NEEDS, measurement_sentence, reworded
 from plots.render.blocks import Block, Details, Row, Table
 from plots.render.formats import NOTHING
 from plots.render.text import Link
@@ -90,24 +90,36 @@ def deciding_evidence(claim: Judged) -> list[Evidence]:
 
 def figure_and_reason(claim: Judged) -> str:
     """Sentences on the measurements that decide the verdict, and then any reason that they do not show."""
-    sentences = [measurement_sentence(claim.id, row) for row in deciding_evidence(claim)]
+    rows = deciding_evidence(claim)
+    confirming = [row for row in claim.evidence if row.verdict.kind is Kind.CONFIRMED]
+    if claim.verdict.kind is Kind.CONFIRMED and claim.id in IN_FULL:
+        rows = confirming
+    elif len(rows) == 2:
+        # The two sides of a mixed verdict are easier to compare if they state the same quantity.
+        rows[0] = next((row for row in confirming if row.what == rows[1].what), rows[0])
+    sentences = [measurement_sentence(claim.id, row) for row in rows]
+    if sentences and claim.id in NEEDS:
+        sentences.append(NEEDS[claim.id])
     if (reason := reason_cell(claim)) != NOTHING or not sentences:
-        sentences.append(reason)
+        sentences.append(reworded(reason))
     return " ".join(sentences)
 
 
 def verdict_table(material: Material, claims: Sequence[Judged]) -> Table:
-    rows = []
+    """The page states each claim's reason in sentences, and the CSV file has its measurements in columns."""
+    rows, shown = [], []
     for claim in claims:
         summary = material.experiments[claim.id].summary or claim.text
         link = Link(f"{claim.id} {summary}", material.study_of(claim.id).name, claim.id)
+        shown.append(Row((link, verdict_cell(claim.verdict), figure_and_reason(claim))))
         # What follows a semicolon is a detail, which the claim's own table of evidence shows.
         measured = [(row.where, row.what.split("; ")[0], row.figure, str(row.n)) for row in deciding_evidence(claim)]
         for cells in measured or [(NOTHING, NOTHING, NOTHING, NOTHING)]:
             rows.append(Row((link, *cells, verdict_cell(claim.verdict), reason_cell(claim))))
-    title = "The documents' claims, each with one deciding measurement"
+    title = "The documents' claims, with the measurements that decide them"
     columns = ("claim", "setting", "quantity", "measured", "n", "verdict", "reason")
-    return Table("verdicts", title, columns, tuple(rows), frozenset({3, 4}), frozenset({3}))
+    data = Table("verdicts", title, columns, tuple(rows), frozenset({3, 4}), frozenset({3}))
+    return Table("verdicts", title, ("claim", "verdict", "reason"), tuple(shown), data=data)
 
 
 def _verdict_and_reason(cell: str | Verdict) -> tuple[str | Verdict, str]:

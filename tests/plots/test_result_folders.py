@@ -171,6 +171,13 @@ def test_the_reason_of_a_measured_verdict_has_a_figure_of_its_evidence(reference
         assert re.search(rf" ({'|'.join(figures)})( \[| %|\.$)", reasons[claim.id]), claim.id
 
 
+def test_a_reason_gives_every_part_of_the_claim_on_stragglers_on_both_pages(reference, redrawn):
+    (claim,) = (claim for claim in reference.claims if claim.id == "D3.c6")
+    for page in ("report.md", "studies/schedules.md"):
+        (line,) = (line for line in (redrawn / page).read_text().splitlines() if line.startswith("| [D3.c6 "))
+        assert all(row.measured in line for row in claim.evidence if row.verdict.kind is claim.verdict.kind)
+
+
 def test_every_measurement_that_can_decide_a_claim_has_a_sentence(reference):
     for claim in decidable_claims(reference):
         for row in claim.evidence:
