@@ -63,7 +63,7 @@ def read(folder: Path, name: str) -> list[Record]:
             sys.exit(f"{path} is damaged: {error}")
     records = [record for record in records if not record.get("interrupted")]
     if not records:
-        sys.exit(f"{folder} has no complete records {name}.*.json; --help says how to unpack the stored ones")
+        raise FileNotFoundError(f"{folder} has no complete records {name}.*.json")
     return sorted(records, key=lambda record: record["configuration"]["seed"])
 
 
@@ -176,10 +176,19 @@ def main() -> None:
             measure_convergence(options.prl.resolve(), folder, options.seeds)
         except KeyboardInterrupt:
             parser.exit(130, f"interrupted; --read {folder} prints what was finished\n")
-    print_speedups(folder)
-    print_convergence(folder)
-    print_communication(folder)
+    tables = {"speedup": print_speedups, "convergence": print_convergence, "communication": print_communication}
+    skipped = 0
+    for name, print_table in tables.items():
+        try:
+            print_table(folder)
+        except FileNotFoundError as error:
+            print(f"Skipped the rest of the {name} table: {error}", file=sys.stderr)
+            skipped += 1
+    if skipped == len(tables):
+        sys.exit("No table is complete. If you meant the stored records, --help says how to unpack them.")
     print(f"\nThe records are in {folder}.")
+    if skipped:
+        sys.exit(1)
 
 
 if __name__ == "__main__":

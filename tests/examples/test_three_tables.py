@@ -59,6 +59,12 @@ def test_it_trains_and_prints_all_three_tables(tmp_path, monkeypatch, capsys):
     assert all(figure in printed for figure in ("5.5", "31,500", "132.7"))
     (ranks,) = script.read(next(tmp_path.glob("three-tables-*")), "wait.mpi-8")
     assert ranks["communication"]["weights"]["mean_delivery_seconds"] > 0
+    # After Ctrl-C during the second table's trainings, the third table still has its records.
+    for record in tmp_path.glob("three-tables-*/learning.*"):
+        record.unlink()
+    ended = subprocess.run([sys.executable, SCRIPT, "--read", record.parent], capture_output=True, text=True)
+    assert ended.returncode == 1 and "learning.document-n1" in ended.stderr
+    assert "5.5" in ended.stdout and "132.7" in ended.stdout
 
 
 def test_ctrl_c_starts_no_further_training(tmp_path):
