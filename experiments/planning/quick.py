@@ -112,7 +112,9 @@ def _with_quick_launches(cell: StudyCell) -> StudyCell:
 
 
 def _grid_and_curve(study: Study, cores: int) -> Study:
-    cells = [_with_quick_launches(cell) for cell in study.cells if is_in_grid(cell.name) or has_large_network(cell.name)]
+    cells = [
+        _with_quick_launches(cell) for cell in study.cells if is_in_grid(cell.name) or has_large_network(cell.name)
+    ]
     if cores >= _FEWEST_CURVE_CORES:
         curve = [_with_curve_counts(cell, cores) for cell in study.cells if is_in_curve(cell.name)]
         cells += [_with_longer_turns(cell, cores) for cell in curve]
