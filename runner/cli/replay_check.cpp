@@ -44,7 +44,8 @@ std::string warning_of(const std::string& verdict, const std::string& separating
     return "reset() ignores its seed, or something else is random: one seed with the same actions gave different "
            "episodes. Instances may then play the same episodes, which makes evaluations wrong, or a run may not "
            "repeat. Call super().reset(seed=seed), draw all that varies from self.np_random, and keep nothing of "
-           "earlier episodes";
+           "earlier episodes. A curriculum that changes with the episode count has this effect too, and may be "
+           "intended";
   }
   if (verdict == "same-for-all-seeds") {
     return "reset() ignores its seed: two seeds gave the same series of episodes. Instances then play the same "

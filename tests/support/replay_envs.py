@@ -1,6 +1,7 @@
 """Environments that share a simulator, ignore their seed, compute in a child process or render."""
 
 import ctypes
+import importlib
 import os
 import subprocess
 import sys
@@ -145,3 +146,96 @@ class Drawn(Side):
     def step(self, action):
         self.render()
         return super().step(action)
+
+
+class Sensor(Side):
+    """Computes its observation in a slow function that is named like render()."""
+
+    def _render_depth(self):
+        time.sleep(0.005)
+
+    def show(self):
+        self._render_depth()
+        return super().show()
+
+
+class Window(Side):
+    """Has no spec that would show its render_mode, and never calls render()."""
+
+    def __init__(self, render_mode=None):
+        super().__init__()
+        self.render_mode = render_mode
+
+
+class Lagging(Side):
+    """Pays the previous action, which all instances of a process store in one place."""
+
+    def reset(self, **keywords):
+        self.is_fresh = True
+        return super().reset(**keywords)
+
+    def step(self, action):
+        previous = 0 if self.is_fresh else int(os.environ["ACTION"])
+        self.is_fresh, os.environ["ACTION"] = False, str(action)
+        return self.show(), previous, False, False, {}
+
+
+class HardCoded(Side):
+    def reset(self, *, seed=None, options=None):
+        return super().reset(seed=42)
+
+
+class Deterministic(HardCoded):
+    def draw(self):
+        return self.steps % 2
+
+
+class Gust(Side):
+    """Has a physics engine, and unseeded noise in each step."""
+
+    def __init__(self):
+        super().__init__()
+        importlib.import_module("Box2D")
+
+    def step(self, action):
+        _, *rest = super().step(action)
+        return np.float32([os.urandom(1)[0] / 16]), *rest
+
+
+class LastRow(Gust):
+    """Only the last row of its image varies, and no seed controls it."""
+
+    observation_space = spaces.Box(0, 255, (40, 40, 1), np.uint8)
+    step = Side.step
+
+    def show(self):
+        super().show()
+        image = np.zeros((40, 40, 1), np.uint8)
+        image[-1, os.urandom(1)[0] % 40] = 255
+        return image
+
+
+class Numbered(Side):
+    """Makes a folder for its number. Numbers above `highest` fail, or wait as for a missing server."""
+
+    def __init__(self, worker_index, highest=10_000, waits=False, world="self"):
+        if worker_index > highest:
+            time.sleep(3600 * waits)
+            raise IndexError(worker_index)
+        super().__init__(world)
+        self.folder = Path(f"instance{worker_index}")
+        self.folder.mkdir(exist_ok=highest < 10_000)
+
+    def close(self):
+        (self.folder / "closed").touch()
+
+
+def from_one(worker_index):
+    return {1: Side}[worker_index]()
+
+
+def normalised(num_envs, world="self", inside=False):
+    def member():
+        return gymnasium.wrappers.NormalizeObservation(Side(world)) if inside else Side(world)
+
+    return gymnasium.wrappers.vector.NormalizeReward(gymnasium.vector.SyncVectorEnv([member] * num_envs))

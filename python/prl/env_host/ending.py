@@ -38,23 +38,32 @@ def close(environment: Any) -> None:
         warn(Kind.FAILED_CLOSE, f"the environment's close() raised {type(error).__name__} at {place}: {error}")
 
 
-class _Overdue(BaseException):
-    """Interrupts a close() that has used up its time. An `except Exception` in the user's code lets it pass."""
+class Overdue(BaseException):
+    """Interrupts a call that has used up its time. An `except Exception` in the user's code lets it pass."""
 
 
 def _raise_overdue(_number: int, _frame: object) -> None:
-    raise _Overdue
+    raise Overdue
+
+
+@contextlib.contextmanager
+def within(seconds: float) -> Iterator[None]:
+    """Raises Overdue in a block that takes longer."""
+    signal.signal(signal.SIGALRM, _raise_overdue)
+    signal.setitimer(signal.ITIMER_REAL, seconds)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
 
 
 def close_within(environment: Any, seconds: float, tell_limit: Callable[[float], None]) -> None:
     """Closes an environment, and gives up after `seconds`, so that the next one is closed too."""
     tell_limit(seconds + _SECONDS_TO_INTERRUPT)
-    signal.signal(signal.SIGALRM, _raise_overdue)
     try:
-        signal.setitimer(signal.ITIMER_REAL, seconds)
-        close(environment)
-        signal.setitimer(signal.ITIMER_REAL, 0)
-    except _Overdue:
+        with within(seconds):
+            close(environment)
+    except Overdue:
         warn(
             Kind.SLOW_EXIT,
             f"the environment's close() was interrupted after {seconds:g} s: if it needs longer, raise "

@@ -127,6 +127,7 @@ def _host(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
     seeding = ConstructorSeeds(setting.seed)
     with seeding.importing():
         factory = Factory(name, arguments, setting.rescale, setting.order)
+    render_mode = keywords_of(arguments).get("render_mode")
 
     def make_another(offset: int) -> Batch | VectorBatch:
         with seeding.constructing(first + offset):
@@ -151,7 +152,7 @@ def _host(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
             closing.callback(ending.close_within, vector, count * setting.close_seconds, _tell_limit)
             warnings = vector.description.warnings + base_warnings(factory, setting)
             vector.description = dataclasses.replace(vector.description, warnings=warnings)
-            return Hosted(vector, made, make_another)
+            return Hosted(vector, made, make_another, factory.takes_index(), render_mode)
         environments.append(made)
         closing.callback(ending.close_within, made, setting.close_seconds, _tell_limit)
     if setting.autoreset != "auto":
@@ -159,7 +160,7 @@ def _host(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
     batch = Batch(environments, setting)
     batch.warnings = instance_warnings(environments[0], factory, seeding, setting, lambda: answer("P"))
     batch.warnings += base_warnings(factory, setting)
-    return Hosted(batch, environments[0], make_another)
+    return Hosted(batch, environments[0], make_another, factory.takes_index(), render_mode)
 
 
 def _load_module(alone: bool) -> dict[bytes, Callable[[], Any]]:

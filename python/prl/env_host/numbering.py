@@ -6,6 +6,10 @@ from prl.env_host.loading import INDEX, Factory
 from prl.env_host.setting import Setting
 
 _FEWER = "; fewer --envs or --evaluation-envs need fewer numbers"
+_READS_SPACES = (
+    ", as prl first makes an instance with that number to read the spaces; if the numbers must begin at 1, give "
+    "--first-worker-index 1 --worker-index-base 0"
+)
 _ONE_AT_A_TIME = (
     "; if a process can hold only one, give as many --workers as --envs; if the machine allows only one, give "
     "--envs 1 --evaluation-envs 1 and omit --evaluate-every"
@@ -35,7 +39,7 @@ def advice_if_failing(factory: Factory, setting: Setting, index: int, may_be_sca
         own_port = f"if each needs its own port or file, give the factory a parameter {INDEX}"
         return f"; an earlier instance could be made: {own_port}{_ONE_AT_A_TIME}" if setting.described else ""
     if index == 0 and not setting.described:
-        return ""
+        return "" if may_be_scarce else f"; its {parameters[0]} was 0{_READS_SPACES}"
     # envs/runtime/simulator_entry.cpp looks for this option's name.
     from_zero = "; give --worker-index-base 0 if the factory counts from 0" if setting.index_base is None else ""
     return f"{from_zero}; its {parameters[0]} was {index}{_ONE_AT_A_TIME if may_be_scarce else _FEWER}"

@@ -13,11 +13,14 @@ from prl.env_host.world import REWARD
 
 
 class RandomPlayer:
-    def __init__(self, batch: Any, shared: SharedBatch, time_limit: int) -> None:
+    def __init__(self, batch: Any, shared: SharedBatch, time_limit: int, action_seed: int = 0) -> None:
         self.shared = shared
         self._batch = batch
         self._time_limit = time_limit
+        self._action_seed = action_seed
         description = batch.description
+        # A row begins with the bytes of its images.
+        self.image_floats = sum(image.floats for image in (description.image, *description.further_images) if image)
         self._kind, self._counts = head_of(description.action_space)
         choices = sum(self._counts)
         rows = shared.observations.reshape(max(1, description.agents), -1)
@@ -30,7 +33,7 @@ class RandomPlayer:
     def reset(self, seed: int) -> None:
         """Seeds the environment. The actions start anew, and are the same for every seed."""
         self._elapsed = 0
-        self._generator = np.random.default_rng(0)
+        self._generator = np.random.default_rng(self._action_seed)
         self.shared.seeds[0] = seed
         self.shared.commands[0] = RESET
         self._batch.run(self.shared)

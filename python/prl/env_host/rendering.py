@@ -8,7 +8,11 @@ from collections.abc import Callable
 from types import FrameType
 from typing import Any
 
+from prl.env_host.world import World
+
 _NOTICEABLE_SECONDS = 1e-3
+# Other names, such as render_depth, may compute the observation.
+_DRAWING_FUNCTIONS = ("render", "render_frame", "render_human", "render_gui")
 
 
 def _time_step(step: Callable[[], object]) -> tuple[float, float]:
@@ -17,7 +21,7 @@ def _time_step(step: Callable[[], object]) -> tuple[float, float]:
     calls = [0.0]
 
     def note(frame: FrameType, event: str, _value: Any) -> None:
-        if event == "call" and frame.f_code.co_name.lstrip("_").startswith("render"):
+        if event == "call" and frame.f_code.co_name.lstrip("_") in _DRAWING_FUNCTIONS:
             entered[frame] = time.perf_counter()
         elif event == "return" and frame in entered:
             calls.append(time.perf_counter() - entered.pop(frame))
@@ -31,10 +35,11 @@ def _time_step(step: Callable[[], object]) -> tuple[float, float]:
     return time.perf_counter() - began, max(calls)
 
 
-def rendering_warning(environment: Any, step: Callable[[], object], observes_images: bool) -> str:
+def rendering_warning(environment: Any, step: Callable[[], object], observes_images: bool, given_mode: Any) -> str:
     """The warning, or '' if there is none. A class's default render_mode says nothing, as many never draw unasked."""
-    mode = getattr(environment, "render_mode", None)
-    asked = getattr(getattr(environment, "spec", None), "kwargs", {}).get("render_mode")
+    drawing = environment.unwrapped if isinstance(environment, World) else environment
+    mode = getattr(drawing, "render_mode", None) or given_mode
+    asked = given_mode or getattr(getattr(environment, "spec", None), "kwargs", {}).get("render_mode")
     if asked != "human":
         # Pictures in these modes may be meant for observations, or for the videos of a few episodes.
         if mode != "human" and (observes_images or str(mode).endswith("_array")):

@@ -17,12 +17,12 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from prl.env_host import warn
+from prl.env_host import ending, warn
 from prl.env_host.random_player import RandomPlayer
 from prl.env_host.rendering import rendering_warning
 from prl.env_host.shared_batch import SharedBatch
 from prl.env_host.solver_drift import exceeds_drift, is_drift
-from prl.env_host.warn import Kind, layers_of
+from prl.env_host.warn import Kind, layers_of, wrapper_warnings
 
 _SEED, _OTHER_SEED = 11, 22
 # The first episodes are truncated, so that a play has several resets however long the episodes are.
@@ -33,12 +33,16 @@ _SECONDS_OF_FIRST_STEPS, _SECONDS_OF_PLAY = 0.3, 0.05
 _TELLING_STARTS = 5
 # These watches look at variables. After a failure, their finding names a likely cause.
 _CAUSES = (Kind.OWN_GENERATOR, Kind.TORCH_RANDOM, Kind.GLOBAL_RANDOM, Kind.SHARED_VARIABLE)
-_KEPT_VALUES = 256
+_KEPT_VALUES = 16384
+# The second instance's number lies above those of training and evaluation, and below those of spawned actors and of the
+# next worker of prl tune (envs/README.md).
+_SPARE_OFFSET = 900
+_SECONDS_FOR_SPARE = 3.0
 
 
 class _Step(NamedTuple):
     checksum: int  # of the observation
-    values: bytes  # the observation's first ones
+    values: bytes  # a sample from the whole observation
     reward: bytes
     starts_episode: bool
 
@@ -47,6 +51,8 @@ class Hosted(NamedTuple):
     batch: Any
     first: Any = None  # the batch's first environment, or its vector environment
     make_another: Any = None  # makes a batch of one instance, whose number is higher than the first's by its argument
+    takes_index: bool = False
+    render_mode: Any = None  # as given with --env-arg
 
 
 @contextlib.contextmanager
@@ -64,9 +70,15 @@ def _without_output() -> Iterator[None]:
             os.close(copy)
 
 
-def _seen(shared: SharedBatch, reward: bytes, starts_episode: bool) -> _Step:
-    observation = shared.observations[0]
-    return _Step(zlib.crc32(observation.data), observation[:_KEPT_VALUES].tobytes(), reward, starts_episode)
+def _sample(values: NDArray[Any]) -> NDArray[Any]:
+    return values[:: len(values) // _KEPT_VALUES + 1]
+
+
+def _seen(player: RandomPlayer, reward: bytes, starts_episode: bool) -> _Step:
+    observation = player.shared.observations[0]
+    pixels, numbers = observation[: player.image_floats].view(np.uint8), observation[player.image_floats :]
+    values = np.concatenate([_sample(pixels) / 255, _sample(numbers)], dtype=np.float32)
+    return _Step(zlib.crc32(observation.data), values.tobytes(), reward, starts_episode)
 
 
 def _first_values(steps: list[_Step]) -> NDArray[np.float32]:
@@ -76,11 +88,11 @@ def _first_values(steps: list[_Step]) -> NDArray[np.float32]:
 def _play(player: RandomPlayer, seed: int, steps: int, between: Callable[[], object] = tuple) -> Iterator[_Step]:
     shared = player.shared
     player.reset(seed)
-    yield _seen(shared, b"", True)
+    yield _seen(player, b"", True)
     for step in range(1, steps + 1):
         between()
         player.step(truncate=step <= _FIRST_STEPS and step % _SHORT_EPISODE == 0)
-        yield _seen(shared, shared.rewards.tobytes(), shared.ends[0] != 0)
+        yield _seen(player, shared.rewards.tobytes(), shared.ends[0] != 0)
 
 
 def _first_play(player: RandomPlayer) -> list[_Step]:
@@ -95,18 +107,34 @@ def _first_play(player: RandomPlayer) -> list[_Step]:
     return steps
 
 
+def _members_of(environment: Any) -> list[Any]:
+    """The members that a vector environment holds in this process."""
+    members = getattr(layers_of(environment)[-1], "envs", None)
+    return members if isinstance(members, list) else []
+
+
 def _freeze_statistics(environment: Any) -> None:
     """Wrappers that normalise remember earlier episodes, and have a warning of their own."""
-    for layer in layers_of(environment):
-        if hasattr(type(layer), "update_running_mean"):
-            layer.update_running_mean = False
+    for outermost in (environment, *_members_of(environment)):
+        for layer in layers_of(outermost):
+            if hasattr(type(layer), "update_running_mean"):
+                layer.update_running_mean = False
+            elif any(kind.__name__ == "VecNormalize" for kind in type(layer).__mro__):
+                layer.training = False
+
+
+def _generator_of(environment: Any) -> Any:
+    """The bit generator behind `self.np_random`, or None."""
+    first = (*_members_of(environment), environment)[0]
+    generator = getattr(getattr(first, "unwrapped", first), "_np_random", None)
+    return generator.bit_generator if isinstance(generator, np.random.Generator) else None
 
 
 class ReplayCheck:
     """Each public method returns the answer to one request: a verdict, the seconds so far, and what else was found."""
 
     def __init__(self, hosted: Hosted, shared: SharedBatch, time_limit: int, began: float) -> None:
-        self._batch, self._environment, self._make_another = hosted
+        self._batch, self._environment, self._make_another, self._takes_index, self._render_mode = hosted
         self._began = began  # when the interpreter began to load
         self._time_limit = time_limit
         self._player = RandomPlayer(self._batch, shared, time_limit)
@@ -141,13 +169,32 @@ class ReplayCheck:
         starts = [first.starts_episode and second.starts_episode for first, second in pairs[: _FIRST_STEPS + 1]]
         return is_drift(_first_values(self._steps), _first_values(self._again), starts)
 
+    def _draws_from_a_fixed_seed(self) -> bool:
+        """Whether the last play drew from `self.np_random`, and another seed makes the same generator anew."""
+        used = _generator_of(self._environment)
+        if used is None or str(type(used)(used._seed_seq).state) == str(used.state):
+            return False
+        self._player.reset(_OTHER_SEED)
+        new = _generator_of(self._environment)
+        return new is not None and new is not used and np.array_equal(new._seed_seq.pool, used._seed_seq.pool)
+
+    def _make_second(self, offset: int) -> Any:
+        """Prefers a number that the run does not use, since a port or a folder may not be free a second time."""
+        if self._takes_index:
+            # The factory may have only as many files or servers as the run needs, and may wait for a missing server.
+            seconds = _SECONDS_FOR_SPARE + time.monotonic() - self._began
+            with contextlib.suppress(Exception, SystemExit, ending.Overdue), ending.within(seconds):
+                return self._make_another(_SPARE_OFFSET)
+        return self._make_another(offset)
+
     def _verdict_alone(self) -> str:
         description = self._batch.description
-        if description.vectorised and description.warnings:
-            return "unchecked"  # Its members keep statistics, or it takes no seeds, and the user has been told.
         _freeze_statistics(self._environment)
         self._steps = _first_play(self._player)
-        self._rendering = rendering_warning(self._environment, self._player.step, description.image is not None)
+        has_images = description.image is not None
+        self._rendering = rendering_warning(self._environment, self._player.step, has_images, self._render_mode)
+        if description.vectorised and (not self._batch.can_replay or wrapper_warnings(self._environment)):
+            return "unchecked"  # It still updates statistics, or it takes no seeds, and the user has been told.
         second = self._replay(_SEED)
         if second == self._steps:
             # A cycle of episodes, such as the days of a week, may just fit into a play. One more reset shifts it.
@@ -158,7 +205,8 @@ class ReplayCheck:
             return "unrepeatable"
         starts = {step.checksum for step in self._steps if step.starts_episode}
         # A vector environment's members cannot be truncated, so those observations are no first ones.
-        if len(starts) >= _TELLING_STARTS and not description.vectorised and self._replay(_OTHER_SEED) == self._steps:
+        has_many_starts = len(starts) >= _TELLING_STARTS and not description.vectorised
+        if (has_many_starts or self._draws_from_a_fixed_seed()) and self._replay(_OTHER_SEED) == self._steps:
             return "same-for-all-seeds"
         return "passed"
 
@@ -166,10 +214,11 @@ class ReplayCheck:
         # A run has one vector environment in each interpreter. Two show something only if they hold their members.
         if self._batch.description.vectorised and not hasattr(layers_of(self._environment)[-1], "envs"):
             return "passed"
-        another = self._make_another(offset)
+        another = self._make_second(offset)
         with tempfile.TemporaryFile() as memory:  # conda's Python has no os.memfd_create
             memory.truncate(self._player.shared.size)
-            player = RandomPlayer(another, another.map(memory.fileno()), self._time_limit)
+            # With the first instance's actions, a shared copy of the last action would change nothing.
+            player = RandomPlayer(another, another.map(memory.fileno()), self._time_limit, action_seed=1)
         others_play = _play(player, _OTHER_SEED, _MOST_STEPS)
 
         def step_other() -> None:

@@ -15,6 +15,7 @@ from numpy.typing import NDArray
 _ENGINES = ("Box2D", "pybullet", "pymunk", "mujoco", "mujoco_py", "dartpy", "sapien")
 # These are shares of the mean distance of an observation from the play's mean.
 _AT_THE_START = 0.02
+_AFTER_ONE_STEP = 0.2
 _OF_ANOTHER_WORLD = 0.5
 
 
@@ -30,7 +31,10 @@ def is_drift(play: NDArray[Any], replay: NDArray[Any], starts: list[bool]) -> bo
     """Whether an engine is loaded and the episodes begin alike. `starts` marks their first observations."""
     if not any(engine in sys.modules for engine in _ENGINES):
         return False
-    return not (_distances(play, replay)[starts] > _AT_THE_START * _spread(play)).any()
+    distances, spread = _distances(play, replay), _spread(play)
+    # The median allows for a single episode whose first step meets another contact.
+    after_one_step = np.median(distances[1:][starts[:-1]])
+    return not ((distances[starts] > _AT_THE_START * spread).any() or after_one_step > _AFTER_ONE_STEP * spread)
 
 
 def exceeds_drift(play: NDArray[Any], replay: NDArray[Any], other: NDArray[Any]) -> bool:

@@ -147,6 +147,9 @@ class VectorBatch:
         inner = [name for name, mark in _STATISTICS.items() if self._members_have(mark)]
         updated = not self._members_have("update_running_mean") or vector.unwrapped.get_attr("update_running_mean")[0]
         unseeded = [UNSEEDED] * (self._is_pool and not remake)
+        # The replay check must freeze the members' statistics, and cannot reach them in other processes.
+        freezable = isinstance(members, list) and self._members_have("update_running_mean")
+        self.can_replay = not unseeded and (freezable or not inner * updated)
         warnings = tuple(
             dict.fromkeys([*found.description().warnings, *wrapper_warnings(None, inner * updated), *unseeded])
         )

@@ -42,6 +42,15 @@ def most_instances_in_a_process(folder):
         ("OwnSeed", "unrepeatable"),
         ("Compiled", "unrepeatable"),
         ("FixedSeed", "same-for-all-seeds"),
+        ("HardCoded", "same-for-all-seeds"),
+        ("Deterministic", "passed"),
+        ("Lagging", "disturbed"),
+        ("Gust", "unrepeatable"),
+        ("LastRow --algorithm ppo --preset atari", "unrepeatable"),
+        ("normalised --env-arg inside=True", "passed"),
+        ("normalised --env-arg world=process", "disturbed"),
+        ("Numbered --env-arg highest=99 --env-arg world=process", "disturbed"),
+        ("Numbered --env-arg highest=99 --env-arg waits=True", "passed"),
     ],
 )
 def test_each_fault_gets_its_verdict_and_one_warning(tmp_path, environment, verdict):
@@ -63,6 +72,25 @@ def test_the_remedy_for_one_world_earns_the_best_return_and_makes_no_second_inst
     assert most_instances_in_a_process(tmp_path) == 1
     (warning,) = failures(train(tmp_path, *options, "--rounds 1"))
     assert "--workers 2" in warning
+
+
+def test_the_second_instance_has_a_number_of_its_own_and_is_closed(tmp_path):
+    train(tmp_path, f"--env {ENVIRONMENTS}:Numbered --envs 2 --rounds 1")
+    folders = list(tmp_path.glob("instance[0-9]*"))
+    assert len(folders) >= 4 and all((folder / "closed").exists() for folder in folders)
+
+
+def test_a_factory_without_number_0_is_told_why_it_gets_it(tmp_path):
+    options = f"--env {ENVIRONMENTS}:from_one --envs 1"
+    remedy = "--first-worker-index 1 --worker-index-base 0"
+    outcome = run(training_words(options), tmp_path)
+    assert outcome.status != 0 and remedy in outcome.errors
+    train(tmp_path, options, remedy, "--rounds 1")
+
+
+@pytest.mark.parametrize(("environment", "warns"), [("Sensor", False), ("Window --env-arg render_mode=human", True)])
+def test_rendering_is_told_from_computing_an_observation(tmp_path, environment, warns):
+    assert bool(profile(tmp_path, f"--env {ENVIRONMENTS}:{environment} --envs 1")["rendering_warning"]) == warns
 
 
 def test_mpi_ranks_warn_once(tmp_path):
