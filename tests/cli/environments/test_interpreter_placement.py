@@ -9,6 +9,7 @@ pytestmark = pytest.mark.skipif(len(os.sched_getaffinity(0)) < 2, reason="needs 
 
 ENVIRONMENT = """
 import os
+import subprocess
 import time
 
 import gymnasium
@@ -20,8 +21,9 @@ class Placed(gymnasium.Env):
     observation_space = gymnasium.spaces.Box(0, 1, (1,))
     action_space = gymnasium.spaces.Discrete(2)
 
-    def __init__(self, sleep):
+    def __init__(self, sleep, child=False):
         self.sleep = sleep
+        self.child = child and subprocess.Popen(["cat"], stdin=subprocess.PIPE)
 
     def reset(self, seed=None, options=None):
         time.sleep(self.sleep)
@@ -35,10 +37,15 @@ class Placed(gymnasium.Env):
 """
 
 
-def rewards_of(folder, sleep, episodes):
+@pytest.fixture(autouse=True)
+def default_cores(monkeypatch):
+    monkeypatch.delenv("PRL_CORES")
+
+
+def rewards_of(folder, *words, sleep, episodes):
     (folder / "placed.py").write_text(ENVIRONMENT)
     options = f"--env py:placed.py:Placed --env-arg sleep={sleep} --rounds 1 --envs 1 --steps-per-round 64"
-    record = train(folder, *options.split(), "--final-episodes", str(episodes))
+    record = train(folder, *options.split(), *words, "--final-episodes", str(episodes))
     return set(record["final_evaluation"]["returns"])
 
 
@@ -50,6 +57,11 @@ def test_long_requests_keep_all_cpus(tmp_path):
     assert rewards_of(tmp_path, sleep=0.002, episodes=32) == {0}
 
 
-def test_nothing_is_pinned_on_request(tmp_path, monkeypatch):
-    monkeypatch.setenv("PRL_CORES", "unpinned")
+def test_an_interpreter_with_a_child_process_keeps_all_cpus(tmp_path):
+    assert rewards_of(tmp_path, "--env-arg", "child=True", sleep=0, episodes=2000) == {0}
+
+
+@pytest.mark.parametrize("policy", ["all", "unpinned"])
+def test_nothing_is_pinned_on_request(tmp_path, monkeypatch, policy):
+    monkeypatch.setenv("PRL_CORES", policy)
     assert rewards_of(tmp_path, sleep=0, episodes=2000) == {0}

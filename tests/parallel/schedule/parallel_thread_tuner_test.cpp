@@ -389,7 +389,7 @@ TEST_CASE("the tuner follows episodes that grow or shrink gradually") {
 TEST_CASE("uneven rounds and stalls cause few trials") {
   for (const int cores : {2, 8}) {
     CAPTURE(cores);
-    std::mt19937 generator(1);
+    std::mt19937 generator(static_cast<unsigned>(cores));
     const auto uneven = [&](int /*round*/) {
       const auto steps = static_cast<long>(100 + generator() % 900);
       return Work{5e-4 * static_cast<double>(steps), 5e-4 * static_cast<double>(steps), 1e-4, steps};
