@@ -85,6 +85,12 @@ def _messages(samples: Samples) -> list[Block]:
     latencies = [f"{number(own[min(own)].value, 2)} µs with {mode}" for mode, own in microseconds.items()]
     peaks = [number(max(rate.value for rate in own.values()), 2) for own in gigabytes.values()]
     answer = f"The smallest message takes {_listed(latencies)}. At their best sizes, they move {_listed(peaks)} GB/s."
+    threads, ranks = (rows.message("round_trip", mode, min(rows.ROUND_TRIP_BYTES)) for mode in ("threads", "MPI"))
+    if lead := samples.speedup(threads, ranks):
+        answer += (
+            " These are medians of separate launches, whose cores can lie near or far apart, so do not divide them. "
+            f"Within one pass, threads send the smallest message {_ratio(lead)} times as fast as MPI."
+        )
     if local := samples.seconds(rows.WRITE_AND_READ_MEGABYTE):
         answer += (
             " The sender writes each message anew and the receiver reads all of it, which the OSU benchmarks omit by "
@@ -320,8 +326,12 @@ def page(samples: Samples) -> list[Block]:
         origin += f" and a virtual machine's host {100 * context['steal']:.0f} %."
     blocks: list[Block] = [Heading(1, "What the parts cost"), Paragraph(origin)]
     if _does_whole_job(samples):
-        checks = "Each row checks its result outside the timing, and fails if that is wrong."
-        blocks.append(Paragraph(f"{checks} Only the core's peak and the bare Python loops have no check."))
+        checks = (
+            "Rows check their results outside the timing, and fail if the check does. Messages, sums, matrix products "
+            "and the thread team are compared with the right values. Updates, rounds and simulators only show that "
+            "their weights or observations change. The core's peak and the bare Python loops have no check."
+        )
+        blocks.append(Paragraph(checks))
     elif samples.seconds(rows.message("round_trip", "threads", 1)):
         caveat = (
             "**These samples are from an earlier release.** Its rows neither wrote new input nor read their result, so "

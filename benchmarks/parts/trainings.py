@@ -16,7 +16,8 @@ Record = Mapping[str, Any]
 _COMMON = "--warmup-rounds 1 --evaluate-every 0 --final-episodes 0 --progress none"
 _TIMEOUT_SECONDS = 120.0
 _HUGE_PAGES = (
-    "A training sends its weights from huge pages, which the kernel copies faster than the benchmark's ordinary pages."
+    "A training sends its weights from huge pages, which the kernel copies faster than the benchmark's ordinary pages. "
+    "The two are also separate launches, whose cores can lie near or far apart."
 )
 _READ_WHILE_COMPUTING = (
     "In shared memory, half of the result crosses between the cores only when it is read. The benchmark waits for "
