@@ -51,9 +51,11 @@ def is_own(path: Path, kinds: tuple[str, ...] = _REPLACED_KINDS) -> bool:
             is_undated = b"Matplotlib" in content and b"<dc:date>" not in content
             return is_undated and any(mark in content for mark in _SVG_MARKS)
         case ".pdf":
-            # Releases up to 90f9ecc5 named no creator. They omitted the date and embedded TrueType fonts.
+            # Releases up to 90f9ecc5 named no creator. They omitted the date, wrote an SVG of the same name, and
+            # embedded TrueType fonts unless --style chose others.
             is_undated = b"Matplotlib" in content and b"/CreationDate" not in content
-            return is_undated and (b"/Creator (prl)" in content or b"/CIDFontType2" in content)
+            is_marked = b"/Creator (prl)" in content or b"/CIDFontType2" in content
+            return is_undated and (is_marked or is_own(path.with_suffix(".svg")))
         case ".tex":
             return content.startswith(rb"% The preamble needs \usepackage{array,booktabs,graphicx}.")
         case ".png":

@@ -17,6 +17,8 @@ namespace {
 constexpr double kSecondsAlone = 10.0;
 // If loading and replaying one instance took longer, a second one is not worth the wait.
 constexpr double kLongestLoadingSeconds = 20.0;
+// The interpreter gives up the spare number sooner, unless the user's code keeps it from doing so.
+constexpr double kSecondsForSpare = 2.0;
 
 // The defaults stand for an interpreter that has not answered.
 struct Answer {
@@ -50,7 +52,7 @@ std::string warning_of(const std::string& verdict, const std::string& separating
   if (verdict == "same-for-all-seeds") {
     return "reset() ignores its seed: two seeds gave the same series of episodes. Instances then play the same "
            "episodes, and evaluations repeat the first one. Call super().reset(seed=seed), and choose each episode "
-           "with self.np_random";
+           "with self.np_random. One fixed level has this effect too, and may be intended";
   }
   if (verdict != "disturbed") return "";
   return fmt::format(
@@ -81,7 +83,9 @@ ReplayFindings check_replay(const std::shared_ptr<PythonHost>& describing, const
     // The other ranks describe the spaces meanwhile, and hold the numbers in between.
     const std::string request = fmt::format("w{}", std::max(1, launched_ranks()));
     const double generous_seconds = kSecondsAlone + 3 * answer.seconds;
-    answer = ask(*describing, request, generous_seconds, "disturbed");
+    // A sound factory may exit or hang for a number that the run does not use, so that is no disturbance.
+    answer.verdict = ask(*describing, "s", kSecondsForSpare + 2 * answer.seconds, "unchecked").verdict;
+    if (answer.verdict == "passed") answer = ask(*describing, request, generous_seconds, "disturbed");
   }
   std::string failure = warning_of(answer.verdict, separating);
   if (!failure.empty()) failure += " (--replay-check false omits this check)";

@@ -92,6 +92,14 @@ def test_a_report_replaces_only_its_own_figures_and_latex_tables(tmp_path):
         assert (tmp_path / name).read_bytes() == content
 
 
+def test_an_undated_pdf_is_known_by_its_svg(tmp_path):
+    with style("a"):
+        (tmp_path / "a.svg").write_bytes(svg_bytes(drawing()))
+    for metadata, own in (({"CreationDate": None}, True), ({}, False)):
+        drawing().savefig(tmp_path / "a.pdf", metadata=metadata)
+        assert is_own(tmp_path / "a.pdf") == own
+
+
 def test_the_benchmarks_run_beside_a_users_summary_and_replace_that_of_a_release(tmp_path):
     summary = tmp_path / "summary.json"
     for content in (MINE, (RELEASE / "summary.json").read_text()):

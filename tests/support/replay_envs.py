@@ -3,6 +3,7 @@
 import ctypes
 import importlib
 import os
+import signal
 import subprocess
 import sys
 import time
@@ -228,6 +229,42 @@ class Numbered(Side):
 
     def close(self):
         (self.folder / "closed").touch()
+
+
+class Unserved(Side):
+    """Numbers above 99 have no server. `fault` says how that shows."""
+
+    def __init__(self, worker_index, fault, world="self"):
+        super().__init__(world)
+        self.fault = fault if worker_index > 99 else None
+        if self.fault == "exit":
+            os._exit(1)
+        if self.fault == "deaf":
+            signal.signal(signal.SIGALRM, signal.SIG_IGN)
+            time.sleep(3600)
+        if self.fault == "note":
+            Path("limit").write_text(f"{signal.getitimer(signal.ITIMER_REAL)[0]} {time.monotonic()}")
+
+    def reset(self, **keywords):
+        if self.fault == "reset":
+            raise IndexError
+        return super().reset(**keywords)
+
+    def step(self, action):
+        if self.fault == "step":
+            raise IndexError
+        return super().step(action)
+
+
+class SecondNeverSteps(Unserved):
+    """Fails to step if it is the second instance of the process that holds number 0."""
+
+    def __init__(self, worker_index):
+        super().__init__(worker_index, "step")
+        if os.environ.get("HOLDS_NUMBER_0"):
+            self.fault = "step"
+        if worker_index == 0:
+            os.environ["HOLDS_NUMBER_0"] = "yes"
 
 
 def from_one(worker_index):

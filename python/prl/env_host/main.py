@@ -206,6 +206,8 @@ def _serve_examination(request: bytes, hosted: Hosted, shared: Any, time_limit: 
             answer("D" + time_steps(hosted.batch, shared, time_limit, lambda: answer("P")))
         elif request == b"v":
             answer("D" + check.alone())
+        elif request == b"s":
+            answer("D" + check.make_spare())
         else:
             answer("D" + check.beside_another(int(os.read(REQUESTS, _LONGEST_NUMBER))))
         request = await_request(b"")

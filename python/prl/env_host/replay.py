@@ -37,7 +37,8 @@ _KEPT_VALUES = 16384
 # The second instance's number lies above those of training and evaluation, and below those of spawned actors and of the
 # next worker of prl tune (envs/README.md).
 _SPARE_OFFSET = 900
-_SECONDS_FOR_SPARE = 3.0
+# That instance gets this time, plus twice what the first one took. runner/cli/replay_check.cpp waits a little longer.
+_SECONDS_FOR_SPARE = 0.2
 
 
 class _Step(NamedTuple):
@@ -95,16 +96,13 @@ def _play(player: RandomPlayer, seed: int, steps: int, between: Callable[[], obj
         yield _seen(player, shared.rewards.tobytes(), shared.ends[0] != 0)
 
 
-def _first_play(player: RandomPlayer) -> list[_Step]:
-    """Plays as many steps as there is time for. The first is not counted, since it may load or compile something."""
-    play = _play(player, _SEED, _MOST_STEPS)
-    steps = [next(play), next(play)]
+def _extend_while_quick(steps: list[_Step], play: Iterator[_Step]) -> None:
+    """Appends as many of the play's steps as there is time for."""
     began = time.monotonic()
     for step in play:
         steps.append(step)
         if time.monotonic() - began > (_SECONDS_OF_FIRST_STEPS if len(steps) <= _FIRST_STEPS else _SECONDS_OF_PLAY):
             break
-    return steps
 
 
 def _members_of(environment: Any) -> list[Any]:
@@ -136,8 +134,10 @@ class ReplayCheck:
     def __init__(self, hosted: Hosted, shared: SharedBatch, time_limit: int, began: float) -> None:
         self._batch, self._environment, self._make_another, self._takes_index, self._render_mode = hosted
         self._began = began  # when the interpreter began to load
+        self._loading_seconds = time.monotonic() - began
         self._time_limit = time_limit
         self._player = RandomPlayer(self._batch, shared, time_limit)
+        self._spare: RandomPlayer | None = None
         self._steps: list[_Step] = []
         self._again: list[_Step] = []
         self._rendering = ""
@@ -145,6 +145,9 @@ class ReplayCheck:
 
     def alone(self) -> str:
         return self._answer(self._verdict_alone)
+
+    def make_spare(self) -> str:
+        return self._answer(self._try_spare)
 
     def beside_another(self, offset: int) -> str:
         return self._answer(lambda: self._verdict_beside_another(offset))
@@ -178,19 +181,36 @@ class ReplayCheck:
         new = _generator_of(self._environment)
         return new is not None and new is not used and np.array_equal(new._seed_seq.pool, used._seed_seq.pool)
 
-    def _make_second(self, offset: int) -> Any:
-        """Prefers a number that the run does not use, since a port or a folder may not be free a second time."""
-        if self._takes_index:
+    def _needs_second(self) -> bool:
+        """A run has one vector environment in each interpreter. Two show something only if they hold their members."""
+        return not self._batch.description.vectorised or hasattr(layers_of(self._environment)[-1], "envs")
+
+    def _make_second(self, offset: int) -> RandomPlayer:
+        another = self._make_another(offset)
+        with tempfile.TemporaryFile() as memory:  # conda's Python has no os.memfd_create
+            memory.truncate(self._player.shared.size)
+            # With the first instance's actions, a shared copy of the last action would change nothing.
+            return RandomPlayer(another, another.map(memory.fileno()), self._time_limit, action_seed=1)
+
+    def _try_spare(self) -> str:
+        """Tries a number that the run does not use, since a port or a folder may not be free a second time."""
+        if self._takes_index and self._needs_second():
             # The factory may have only as many files or servers as the run needs, and may wait for a missing server.
-            seconds = _SECONDS_FOR_SPARE + time.monotonic() - self._began
+            seconds = _SECONDS_FOR_SPARE + 2 * self._loading_seconds
             with contextlib.suppress(Exception, SystemExit, ending.Overdue), ending.within(seconds):
-                return self._make_another(_SPARE_OFFSET)
-        return self._make_another(offset)
+                spare = self._make_second(_SPARE_OFFSET)
+                list(_play(spare, _OTHER_SEED, steps=1))
+                self._spare = spare
+        return "passed"
 
     def _verdict_alone(self) -> str:
         description = self._batch.description
         _freeze_statistics(self._environment)
-        self._steps = _first_play(self._player)
+        began = time.monotonic()
+        play = _play(self._player, _SEED, _MOST_STEPS)
+        self._steps = [next(play), next(play)]
+        self._loading_seconds += time.monotonic() - began  # the first reset and step may load or compile something
+        _extend_while_quick(self._steps, play)
         has_images = description.image is not None
         self._rendering = rendering_warning(self._environment, self._player.step, has_images, self._render_mode)
         if description.vectorised and (not self._batch.can_replay or wrapper_warnings(self._environment)):
@@ -211,25 +231,21 @@ class ReplayCheck:
         return "passed"
 
     def _verdict_beside_another(self, offset: int) -> str:
-        # A run has one vector environment in each interpreter. Two show something only if they hold their members.
-        if self._batch.description.vectorised and not hasattr(layers_of(self._environment)[-1], "envs"):
+        if not self._needs_second():
             return "passed"
-        another = self._make_second(offset)
-        with tempfile.TemporaryFile() as memory:  # conda's Python has no os.memfd_create
-            memory.truncate(self._player.shared.size)
-            # With the first instance's actions, a shared copy of the last action would change nothing.
-            player = RandomPlayer(another, another.map(memory.fileno()), self._time_limit, action_seed=1)
-        others_play = _play(player, _OTHER_SEED, _MOST_STEPS)
+        others_play = _play(self._spare or self._make_second(offset), _OTHER_SEED, _MOST_STEPS)
+        others_steps: list[_Step] = []  # the first is its reset
 
         def step_other() -> None:
-            # Another seed may meet an error of its own. That ends the other play, and decides nothing.
+            # Another seed may meet an error of its own. That ends the other play, and is no disturbance.
             with contextlib.suppress(Exception):
-                next(others_play)
+                others_steps.append(next(others_play))
 
         try:
             beside = self._replay(_SEED, step_other)
         except Exception:
             return "disturbed"
+        undisturbed = "passed" if len(others_steps) > 1 else "unchecked"
         if self._again == self._steps:
-            return "passed" if beside == self._steps else "disturbed"
-        return "disturbed" if exceeds_drift(*map(_first_values, (self._steps, self._again, beside))) else "passed"
+            return undisturbed if beside == self._steps else "disturbed"
+        return "disturbed" if exceeds_drift(*map(_first_values, (self._steps, self._again, beside))) else undisturbed

@@ -1,6 +1,7 @@
 """An environment that ignores its seed or shares a simulator gets a warning, and no advice that mixes its instances."""
 
 import json
+import time
 from collections import Counter
 
 import pytest
@@ -51,12 +52,29 @@ def most_instances_in_a_process(folder):
         ("normalised --env-arg world=process", "disturbed"),
         ("Numbered --env-arg highest=99 --env-arg world=process", "disturbed"),
         ("Numbered --env-arg highest=99 --env-arg waits=True", "passed"),
+        ("Unserved --env-arg fault=reset --env-arg world=process", "disturbed"),
+        ("Unserved --env-arg fault=step", "passed"),
+        ("SecondNeverSteps", "unchecked"),
+        ("Unserved --env-arg fault=exit", "unchecked"),
+        ("Unserved --env-arg fault=deaf", "unchecked"),
     ],
 )
 def test_each_fault_gets_its_verdict_and_one_warning(tmp_path, environment, verdict):
     found = profile(tmp_path, f"--env {ENVIRONMENTS}:{environment} --envs 4")
     assert found["replay_check"] == verdict
-    assert len(failures(found)) == (verdict != "passed")
+    assert len(failures(found)) == (verdict not in ("passed", "unchecked"))
+
+
+def test_the_wait_for_the_spare_number_follows_the_loading_time(tmp_path):
+    launched = time.monotonic()
+    profile(tmp_path, f"--env {ENVIRONMENTS}:Unserved --env-arg fault=note --envs 2")
+    limit, made = map(float, (tmp_path / "limit").read_text().split())
+    assert 0 < limit <= 0.2 + 2 * (made - launched)
+
+
+def test_a_fixed_level_may_be_intended(tmp_path):
+    (warning,) = failures(profile(tmp_path, f"--env {ENVIRONMENTS}:HardCoded --envs 1"))
+    assert "level" in warning
 
 
 @pytest.mark.parametrize("name", ["LunarLander-v3", "BipedalWalker-v3", "Blackjack-v1", "Taxi-v4", "Hopper-v5"])
