@@ -65,7 +65,9 @@ def _failed_tests(release: str, build: Path, pytest_arguments: list[str]) -> dic
         _assemble(tree, release, build)
         command = [sys.executable, "-m", "pytest", "-q", "--continue-on-collection-errors", "-o", "testpaths=tests"]
         command += ["-p", "tools.release_tests", "--tb=long"]
-        ended = subprocess.run([*command, *pytest_arguments], cwd=tree, env=os.environ | {"PRL_BUILD_DIR": str(build)})
+        # The replay check would add to the steps that those tests count, and use up faults that happen only once.
+        variables = {"PRL_BUILD_DIR": str(build), "PRL_REPLAY_CHECK": "false"}
+        ended = subprocess.run([*command, *pytest_arguments], cwd=tree, env=os.environ | variables)
         failures = tree / _ERRORS_FILE
         if ended.returncode == 1 and failures.is_file():
             return dict(json.loads(failures.read_text(encoding="utf-8")))

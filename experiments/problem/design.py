@@ -38,6 +38,7 @@ from experiments.problem.sizing import (
 from experiments.problem.study_text import Group, Options, words_of
 from prl.advice.phrases import duration
 from prl.advice.problem import Budget
+from prl.advice.workload import separates_instances
 from prl.modes import BY_NETWORK, FEWEST_LAUNCHES, SYNCHRONOUS, is_tabular, takes_lag_correction
 from prl.options import given
 
@@ -173,7 +174,7 @@ class Design:
         environments = self._probe.workload.environments
         cores = self._build.physical_cores
         blocking = blocking_share(self._probe.workload)
-        separates = self._probe.workload.separates_instances
+        separates = separates_instances(self._probe.workload)
         if separates:
             counts = [environments]
         modes = candidates(environments, cores, self._mpi_cores, counts, self._build.modes, steps_block=blocking > 0)

@@ -51,6 +51,7 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
   if (given.max_episode_steps == 0 && same_environment(name, policy.environment)) {
     given.max_episode_steps = policy.max_episode_steps;
   }
+  const bool asks_for_sharing = given.evaluation_instances > 1;
   if (given.evaluation_instances == 0 && is_python_environment(name)) {
     given.evaluation_instances = policy.evaluation_instances;
   }
@@ -74,7 +75,9 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
     if (!replayed.failure.empty()) print_warning(replayed.failure);
     if (given.evaluation_instances > 0) entry->set_evaluation_batch(given.evaluation_instances);
     // A policy does not say how many instances its training had, so a single worker keeps as many as it can make.
-    set_evaluation_instances(*entry, {given.evaluation_envs, options.workers == 1 ? options.episodes : 0});
+    // Those get an interpreter each, which a user who has asked for shared interpreters does not want.
+    const bool falls_back = options.workers == 1 && !asks_for_sharing;
+    set_evaluation_instances(*entry, {given.evaluation_envs, falls_back ? options.episodes : 0});
     for (const std::string& warning : entry->info().warnings) print_warning(warning);
   }
   for (const std::string& warning : space.check(entry->info(), "the policy")) print_warning(warning);

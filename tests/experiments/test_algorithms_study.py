@@ -96,7 +96,7 @@ def test_the_seeds_have_the_settings_of_the_timed_training(serial):
 def test_the_fresh_episodes_follow_the_timed_training_and_every_row_has_three_launches(entry):
     serial = SERIAL[entry["group"]]
     (fresh,) = (cell for cell in STUDY.cells if cell.name == f"algorithms.fresh-{serial.option('algorithm', 'ppo')}")
-    assert trained_by(fresh, fresh.option("seed")) == trained_by(serial, serial.option("seed"))
+    assert trained_by(fresh, str(fresh.first_seed)) == trained_by(serial, serial.option("seed"))
     study = study_named(entry["group"].partition(".")[0])
     assert serial.count(study.amounts_of(load_profile("default")), 2) >= 3
 

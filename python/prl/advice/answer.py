@@ -63,7 +63,7 @@ def _sameness(found: Record) -> list[str]:
     code = "environment or the module" if _has_module(found) else "environment"
     if checked.get("deterministic") is False:
         return [f"The {code} is not deterministic: launches of one mode and seed end in different parameters."]
-    if found["advised"]["mode"] == "serial" or found["workload"]["profile"].get("replay_warning"):
+    if found["advised"]["mode"] == "serial" or found.get("workload", {}).get("profile", {}).get("replay_warning"):
         return []
     if checked.get("module_is_exact") is False:
         return ["This module's rounding depends on the mode, so expect other parameters than the serial run's."]

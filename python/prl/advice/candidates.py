@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Container, Sequence
 from dataclasses import dataclass, replace
 
-from prl.advice.workload import Workload
+from prl.advice.workload import Workload, separates_instances
 from prl.modes import (
     BY_NETWORK,
     INTERPRETER_BYTES,
@@ -95,12 +95,12 @@ def candidates(workload: Workload, cores: int, counts: Sequence[int] = (), own_s
     most = min(workload.environments, _most_workers(workload, cores))
     fitting = [] if counts or cores == 1 else [min(cores - 1, most)]
     counts = counts or sorted({*(2**power for power in range(1, most.bit_length())), min(cores, most), most} - {1})
-    if workload.separates_instances:
+    if separates_instances(workload):
         counts = fitting = [workload.environments]
     learners = [(1, False), *((2**power, False) for power in range(1, cores.bit_length()))]
     if cores > 1 and workload.profile["networks"] == 2 and not own_shards:
         learners.append((2, True))
-    made = [Candidate("serial", 1, SYNCHRONOUS, *learner) for learner in learners if not workload.separates_instances]
+    made = [Candidate("serial", 1, SYNCHRONOUS, *learner) for learner in learners if not separates_instances(workload)]
     for row in sorted(MODES, key=lambda row: list(PLACES).index(row.place)):
         for workers in fitting if row.spares_a_core else counts:
             if row.form in (SYNCHRONOUS, BY_NETWORK):

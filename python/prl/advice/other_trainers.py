@@ -17,7 +17,7 @@ from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.advice.question import Question, estimate, named
 from prl.advice.race import Race
 from prl.advice.trials import Trials
-from prl.advice.workload import Workload
+from prl.advice.workload import Workload, separates_instances
 from prl.env_host import pickled
 from prl.errors import Error
 from prl.executable import interpreter
@@ -84,7 +84,7 @@ class Subject(Trials):
             Setup(one.environments, one.steps - one.steps % one.environments, one.minibatch, subprocesses, count)
             for one in self.batches()
             for subprocesses in (False, True)[: one.environments]
-            if subprocesses or not self.space.workload(one).separates_instances
+            if subprocesses or not separates_instances(self.space.workload(one))
             for count in threads
         ]
 

@@ -11,7 +11,7 @@ from itertools import accumulate, zip_longest
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.model import Machine, has_idle_learners, round_seconds, speedup
 from prl.advice.problem import Budget, Problem
-from prl.advice.workload import SERIAL_SHARE, Workload, launch_seconds
+from prl.advice.workload import SERIAL_SHARE, Workload, launch_seconds, separates_instances
 from prl.errors import Error
 from prl.measuring import race as measuring
 from prl.measuring.ranking import MIXES_INSTANCES, Standings, rank
@@ -221,7 +221,7 @@ def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate],
     # A race with a small share of the budget has shorter launches.
     own = Budget(budget.seconds * min(1.0, 2 * share))
     race = Race(problem, length_of_launch(workload, next(iter(waiting), SERIAL), own), budget)
-    if workload.separates_instances:
+    if separates_instances(workload):
         race.barred[SERIAL] = MIXES_INSTANCES
     # The first pass may take half of the time.
     costs = accumulate(

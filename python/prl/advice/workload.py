@@ -68,10 +68,10 @@ class Workload:
     def blocks(self) -> bool:
         return steps_block(self.profile)
 
-    @property
-    def separates_instances(self) -> bool:
-        """Whether each environment needs its own worker. If no episode repeats, nothing shows that sharing is safe."""
-        return bool(self.profile.get("replay_warning")) and self.environments > 1
+
+def separates_instances(workload: Workload) -> bool:
+    """Whether each environment needs its own worker. If no episode repeats, nothing shows that sharing is safe."""
+    return bool(workload.profile.get("replay_warning")) and workload.environments > 1
 
 
 def replay_check_options(given: Container[str]) -> list[str]:
