@@ -67,7 +67,7 @@ CELL_KEYS = {
     "copies": _either(_POSITIVE, _Kind('"{workers}"', lambda value: value == "{workers}")),
     # The key near_cores has no effect, and is accepted for released study files.
     **dict.fromkeys(("near_cores", "only_with_gpu"), _FLAG),
-    **dict.fromkeys(("when_oversubscribed", "headline_replicates", "tuning_seeds"), _COUNT),
+    **dict.fromkeys(("when_oversubscribed", "headline_replicates", "tuning_seeds", "first_seed"), _COUNT),
     **dict.fromkeys(("omit_in", "sources", "shows"), _NAMES),
     **dict.fromkeys(("record_kind", "unavailable", "warm"), _TEXT),
 }
@@ -79,7 +79,7 @@ _GROUP_KEYS = {
     "blocking_share": _Kind("a number from 0 to 1", lambda value: _NUMBER.accepts(value) and 0 <= value <= 1),
     **dict.fromkeys(("options", "cells"), _TABLE),
     **dict.fromkeys(("timed", "shared_launch", "control", "serves_claims"), _FLAG),
-    **dict.fromkeys(("needs_cores", "first_seed"), _COUNT),
+    "needs_cores": _COUNT,
     "target_return": _NUMBER,
     "budget": _SECONDS,
     "questions": _TABLES,
@@ -203,7 +203,7 @@ def split_cell(group: Table, cell: Table) -> tuple[dict[str, Any], dict[str, Any
     options = {**group.get("options", {}), **cell}
     keys = set(CELL_KEYS)
     if options.get("program", group.get("program")):
-        keys -= {"hosts", "copies"}  # another program may have options of these names
+        keys -= {"hosts", "copies", "first_seed"}  # another program may have options of these names
     elif "command" in options or "command" in group:
         keys.update(COMMAND_KEYS)
     return {key: options.pop(key) for key in sorted(keys) if key in options}, options
