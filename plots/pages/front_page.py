@@ -95,8 +95,10 @@ def quotable_figures(stored: Path) -> list[Measured]:
 
 
 def _bare(cell: str | Verdict) -> str | Verdict:
-    """A figure that failed a check keeps its interval, which has the mark."""
-    return cell.figure if isinstance(cell, WithBounds) and FAILED_CHECK not in cell else cell
+    """A figure that failed a check keeps the mark of its interval."""
+    if not isinstance(cell, WithBounds):
+        return cell
+    return f"{cell.figure} ({FAILED_CHECK})" if FAILED_CHECK in cell else cell.figure
 
 
 def _without_intervals(table: Table) -> Table:
