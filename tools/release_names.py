@@ -20,7 +20,7 @@ from typing import Any
 ROOT = Path(__file__).resolve().parent.parent
 _PACKAGES = ("benchmarks", "experiments", "plots", "python/prl")
 _INSTALLED = ("core", "envs", "device", "algorithms", "parallel", "runner")
-# These need other libraries' headers, which a program with an installed prl does not get.
+# Headers that match include other libraries, which a program with an installed prl does not get.
 _NEED_A_LIBRARY = re.compile(r"torch/|ATen/|c10/|mpi\.h|mujoco\.h|cuda")
 
 

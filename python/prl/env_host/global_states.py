@@ -41,7 +41,7 @@ class ByteCopier(PublicCopier):
     """Finds the states in CPython's memory by their content. The constructor overwrites both of them."""
 
     def __init__(self) -> None:
-        # These references also keep the memory alive.
+        # Holding the two generators also keeps the memory of their states alive.
         self._python: Any = vars(random)["_inst"]
         self._numpy: Any = np.random.mtrand._rand
         self._twister = self._numpy._bit_generator

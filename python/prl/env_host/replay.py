@@ -31,13 +31,13 @@ _MOST_STEPS = 128
 _SECONDS_OF_FIRST_STEPS, _SECONDS_OF_PLAY = 0.3, 0.05
 # Two seeds that agree on so many different first observations do not agree by chance.
 _TELLING_STARTS = 5
-# These watches look at variables. After a failure, their finding names a likely cause.
+# After a failed check, a warning of one of these kinds names a likely cause.
 _CAUSES = (Kind.OWN_GENERATOR, Kind.TORCH_RANDOM, Kind.GLOBAL_RANDOM, Kind.SHARED_VARIABLE)
 _KEPT_VALUES = 16384
 # The second instance's number lies above those of training and evaluation, and below those of spawned actors and of the
 # next worker of prl tune (envs/README.md).
 _SPARE_OFFSET = 900
-# That instance gets this time, plus twice what the first one took. runner/cli/replay_check.cpp waits a little longer.
+# The second instance gets this time plus twice the loading time of the first. replay_check.cpp waits a little longer.
 _SECONDS_FOR_SPARE = 0.2
 
 

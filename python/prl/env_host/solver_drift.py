@@ -13,7 +13,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 _ENGINES = ("Box2D", "pybullet", "pymunk", "mujoco", "mujoco_py", "dartpy", "sapien")
-# These are shares of the mean distance of an observation from the play's mean.
+# The limits below are shares of the mean distance of an observation from the play's mean.
 _AT_THE_START = 0.02
 _AFTER_ONE_STEP = 0.2
 _OF_ANOTHER_WORLD = 0.5
