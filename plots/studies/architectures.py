@@ -1,0 +1,122 @@
+"""The quantities and the picture that compare architectures by their time to a target."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+
+from matplotlib.axes import Axes
+
+from experiments.criteria import kinds
+from experiments.criteria.documents import Documents
+from experiments.criteria.quantities import QUANTITIES
+from experiments.planning.configuration import fill
+from experiments.planning.study import Study
+from plots.estimates.estimates import Estimates
+from plots.estimates.measured import Measured
+from plots.figures.canvas import open_canvas
+from plots.figures.drawing import BLACK, GREY, SALMON, SLATE, TURQUOISE
+from plots.figures.interval_figure import mark_cut_interval
+from plots.figures.stacked_bars import label_rows
+from plots.records import RecordSet
+from plots.render.blocks import Block
+from plots.render.formats import number
+from prl.records import Record
+
+_SERIAL = "ppo-serial"
+_BAR_HEIGHT = 0.62
+
+
+@kinds.measures(kinds.BYTES)
+def step_bytes_of_all_workers(record: Record) -> float:
+    """The bytes that all workers send for each environment step.
+
+    Synchronous learners each count what they send, and the record has worker 0's count. Peers all send as much as it
+    does, whereas a server receives as much as it sends. Any other record already has the traffic of all workers.
+    """
+    configuration = record["configuration"]
+    senders = {"all-reduce": configuration["workers"], "gossip": configuration["workers"], "server": 2}
+    factor = senders.get(configuration["agreement"], 1) if configuration["schedule"] == "lock-step" else 1
+    return float(factor * QUANTITIES["step_bytes"](record))
+
+
+@kinds.measures(kinds.WHOLE_RUN_SPEED)
+def steps_per_second_to_target(record: Record, target: float, in_a_row: int) -> float:
+    """A ratio of this speed is the speedup to the target times the ratio of the steps."""
+    steps = QUANTITIES["restricted_steps_to_target"](record, target, in_a_row)
+    return steps / QUANTITIES["restricted_seconds_from_launch"](record, target, in_a_row)
+
+
+@kinds.measures(kinds.SECONDS_TO_TARGET)
+def seconds_with_a_core_each(record: Record, target: float, in_a_row: int) -> float:
+    if not QUANTITIES["has_cores"](record):
+        return math.nan
+    return QUANTITIES["restricted_seconds_from_launch"](record, target, in_a_row)
+
+
+@dataclass(frozen=True)
+class _Bar:
+    label: str
+    speedup: Measured  # in seconds to the target
+    step_speedup: float  # in steps/s
+    held: Measured  # the share of the seeds that held the target
+
+
+def _bars(study: Study, estimates: Estimates, workers: int) -> list[_Bar]:
+    """The measured rows of the first table, the fastest first."""
+    bars = []
+    for row in study.views[0].rows:
+        assert isinstance(row, dict)
+        cell = "ppo-" + fill(row["name"], {"workers": workers})
+        speedup = estimates.of("architectures.speedup", cell, _SERIAL)
+        step_speedup = estimates.of("architectures.step_speedup", cell, _SERIAL)
+        held = estimates.of("architectures.held", cell)
+        if speedup and step_speedup and held:
+            label = row["label"] + "*" * bool(speedup.oversubscribed)
+            bars.append(_Bar(label, speedup, step_speedup.value, held))
+    return sorted(bars, key=lambda bar: -bar.speedup.value)
+
+
+def _draw_bar(axes: Axes, place: int, bar: _Bar) -> None:
+    speedup = bar.speedup
+    axes.barh(place, min(speedup.value, bar.step_speedup), _BAR_HEIGHT, color=SLATE, label="from steps/s")
+    change = speedup.value - bar.step_speedup
+    if change < 0:
+        look = {"color": "white", "edgecolor": SALMON, "hatch": "////", "label": "lost to more steps"}
+    else:
+        look = {"color": TURQUOISE, "label": "gained by fewer steps"}
+    axes.barh(place, change, _BAR_HEIGHT, left=bar.step_speedup, linewidth=0, **look)
+    axes.plot([speedup.low, speedup.high], [place, place], color=BLACK, linewidth=1.2)
+    axes.plot(speedup.value, place, "o", color=BLACK, markeredgecolor="white", label="speedup and 95 % interval")
+    mark_cut_interval(axes, [(speedup.high, place)], BLACK)
+    held = f"{round(bar.held.value * bar.held.n)} of {bar.held.n}"
+    beside = {"transform": axes.get_yaxis_transform(), "va": "center", "ha": "right", "fontsize": 9}
+    axes.text(1.12, place, number(speedup.value), weight="bold", **beside)
+    axes.text(1.32, place, held, **beside)
+
+
+def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block]:
+    cells = (cell for cell in records.runs if cell.startswith("architectures.ppo-all-reduce-"))
+    workers = max((int(cell.rpartition("-")[2]) for cell in cells), default=2)
+    bars = _bars(study, Estimates(records, "architectures."), workers)
+    if not bars:
+        return []
+    title = f"How much sooner {workers} workers bring PPO to 4,800 on HalfCheetah"
+    with open_canvas("architectures", (7.6, 2 + 0.3 * len(bars)), title) as canvas:
+        axes = canvas.panels[0]
+        axes.set_xlim(0, 1.2 * max(1, *(max(bar.speedup.value, bar.step_speedup) for bar in bars)))
+        label_rows(axes, [bar.label for bar in bars])
+        for place, bar in enumerate(bars):
+            _draw_bar(axes, place, bar)
+        axes.axvline(1, color=GREY, linewidth=1, linestyle=":")
+        above = {"transform": axes.transAxes, "va": "bottom", "ha": "right", "fontsize": 9}
+        axes.text(1.12, 1, "speedup", weight="bold", **above)
+        axes.text(1.32, 1, "seeds that\ngot there", **above)
+        axes.set_xlabel("speedup over the serial run, in seconds to the target")
+        is_starred = any(bar.speedup.oversubscribed for bar in bars)
+        canvas.legend(columns=4, note="* This architecture has more busy threads than cores." * is_starred)
+        caption = (
+            "Each whole bar is the speedup in steps/s, and the dot is what remains after counting the steps to the "
+            "target. A seed that misses the target counts with its whole run, which flatters its row."
+        )
+        return [canvas.figure(caption, "The speedup of each architecture to the target")]
