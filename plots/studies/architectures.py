@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
+from typing import Any
 
 from matplotlib.axes import Axes
 
@@ -15,16 +16,19 @@ from experiments.planning.study import Study
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
 from plots.figures.canvas import open_canvas
-from plots.figures.drawing import BLACK, GREY, SALMON, SLATE, TURQUOISE
+from plots.figures.drawing import BLACK, SALMON, SLATE, TURQUOISE
 from plots.figures.interval_figure import mark_cut_interval
 from plots.figures.stacked_bars import label_rows
 from plots.records import RecordSet
 from plots.render.blocks import Block
-from plots.render.formats import number
+from plots.render.cells import unreached_cell
+from plots.render.formats import NOTHING, number
 from prl.records import Record
 
 _SERIAL = "ppo-serial"
 _BAR_HEIGHT = 0.62
+_LOST: dict[str, Any] = {"facecolor": "white", "edgecolor": SALMON, "hatch": "////", "label": "lost to more steps"}
+_GAINED: dict[str, Any] = {"facecolor": TURQUOISE, "label": "gained by fewer steps"}
 
 
 @kinds.measures(kinds.BYTES)
@@ -74,25 +78,34 @@ def _bars(study: Study, estimates: Estimates, workers: int) -> list[_Bar]:
         if speedup and step_speedup and held:
             label = row["label"] + "*" * bool(speedup.oversubscribed)
             bars.append(_Bar(label, speedup, step_speedup.value, held))
-    return sorted(bars, key=lambda bar: -bar.speedup.value)
+    return sorted(bars, key=lambda bar: (bool(bar.speedup.unreached), -bar.speedup.value))
 
 
-def _draw_bar(axes: Axes, place: int, bar: _Bar) -> None:
+def _draw_speedup(axes: Axes, place: int, bar: _Bar) -> None:
     speedup = bar.speedup
     axes.barh(place, min(speedup.value, bar.step_speedup), _BAR_HEIGHT, color=SLATE, label="from steps/s")
     change = speedup.value - bar.step_speedup
-    if change < 0:
-        look = {"color": "white", "edgecolor": SALMON, "hatch": "////", "label": "lost to more steps"}
-    else:
-        look = {"color": TURQUOISE, "label": "gained by fewer steps"}
+    look = _LOST if change < 0 else _GAINED
     axes.barh(place, change, _BAR_HEIGHT, left=bar.step_speedup, linewidth=0, **look)
     axes.plot([speedup.low, speedup.high], [place, place], color=BLACK, linewidth=1.2)
     axes.plot(speedup.value, place, "o", color=BLACK, markeredgecolor="white", label="speedup and 95 % interval")
     mark_cut_interval(axes, [(speedup.high, place)], BLACK)
+
+
+def _write_beside(axes: Axes, place: float, speedup: str, held: str, vertical: str = "center") -> None:
+    look: dict[str, Any] = {"transform": axes.get_yaxis_transform(), "va": vertical, "ha": "right", "fontsize": 9}
+    axes.text(1.15, place, speedup, weight="bold", **look)
+    axes.text(1.36, place, held, **look)
+
+
+def _draw_row(axes: Axes, place: int, bar: _Bar) -> None:
     held = f"{round(bar.held.value * bar.held.n)} of {bar.held.n}"
-    beside = {"transform": axes.get_yaxis_transform(), "va": "center", "ha": "right", "fontsize": 9}
-    axes.text(1.12, place, number(speedup.value), weight="bold", **beside)
-    axes.text(1.32, place, held, **beside)
+    if words := unreached_cell(bar.speedup):
+        axes.text(0.02, place, f"target {words}", va="center", fontsize=9, style="italic")
+        _write_beside(axes, place, NOTHING, held)
+    else:
+        _draw_speedup(axes, place, bar)
+        _write_beside(axes, place, number(bar.speedup.value), held)
 
 
 def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block]:
@@ -107,16 +120,14 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> li
         axes.set_xlim(0, 1.2 * max(1, *(max(bar.speedup.value, bar.step_speedup) for bar in bars)))
         label_rows(axes, [bar.label for bar in bars])
         for place, bar in enumerate(bars):
-            _draw_bar(axes, place, bar)
-        axes.axvline(1, color=GREY, linewidth=1, linestyle=":")
-        above = {"transform": axes.transAxes, "va": "bottom", "ha": "right", "fontsize": 9}
-        axes.text(1.12, 1, "speedup", weight="bold", **above)
-        axes.text(1.32, 1, "seeds that\ngot there", **above)
+            _draw_row(axes, place, bar)
+        axes.axvline(1, color=BLACK, linewidth=1, linestyle=":", label="serial run")
+        _write_beside(axes, -0.5, "speedup", "seeds that\ngot there", "bottom")
         axes.set_xlabel("speedup over the serial run, in seconds to the target")
         is_starred = any(bar.speedup.oversubscribed for bar in bars)
-        canvas.legend(columns=4, note="* This architecture has more busy threads than cores." * is_starred)
+        canvas.legend(columns=3, note="* This architecture has more busy threads than cores." * is_starred)
         caption = (
-            "Each whole bar is the speedup in steps/s, and the dot is what remains after counting the steps to the "
-            "target. A seed that misses the target counts with its whole run, which flatters its row."
+            "The dot is the speedup to the target. A faster rate of steps gives the dark part, and the steps that the "
+            "target takes add to it or take from it. A seed that misses the target counts with its whole run."
         )
         return [canvas.figure(caption, "The speedup of each architecture to the target")]

@@ -20,8 +20,9 @@ from prl.statistics import Estimate
 
 def rows(rules: Rules, parameters: Values) -> Iterator[Values]:
     for cell in built_in_studies()["zoo"].cells:
-        name = cell.name.removeprefix("zoo.returns-")
-        yield dict(cell.options) | {"name": name, "zoo": parameters["published"].get(name, NOTHING)}
+        name = cell.name.partition("-")[2]
+        row = {"name": name, "cell": cell.name.removeprefix("zoo.")}
+        yield dict(cell.options) | row | {"zoo": parameters["published"].get(name, NOTHING)}
 
 
 def _gaps_to_published(study: Study, records: RecordSet) -> list[tuple[str, Estimate]]:
