@@ -191,6 +191,8 @@ def _write_chosen(material: Material, output: Path, print_only: list[str], latex
     """The first page and estimates.json are written only if these studies are all that the folder has."""
     records = material.records
     amendments = amendments_of(material)
+    # The estimates come before the pages, because their error names a comparison whose records lack its quantity.
+    _ = material.estimates
     pages = {study.name: build_page(material, amendments, study) for study in material.studies}
     is_whole = pages.keys() == set(records.plan.get("only_studies", ()))
     grid = grid_page(records) if is_whole and GRID_STUDY in pages else []

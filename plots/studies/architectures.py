@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from dataclasses import dataclass
 from typing import Any
 
@@ -13,6 +12,7 @@ from experiments.criteria.documents import Documents
 from experiments.criteria.quantities import QUANTITIES
 from experiments.planning.configuration import fill
 from experiments.planning.study import Study
+from experiments.planning.table import Values
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
 from plots.figures.canvas import open_canvas
@@ -23,6 +23,7 @@ from plots.records import RecordSet
 from plots.render.blocks import Block
 from plots.render.cells import unreached_cell
 from plots.render.formats import NOTHING, number
+from plots.verdicts.rules import Rules
 from prl.records import Record
 
 _SERIAL = "ppo-serial"
@@ -51,11 +52,10 @@ def steps_per_second_to_target(record: Record, target: float, in_a_row: int) -> 
     return steps / QUANTITIES["restricted_seconds_from_launch"](record, target, in_a_row)
 
 
-@kinds.measures(kinds.SECONDS_TO_TARGET)
-def seconds_with_a_core_each(record: Record, target: float, in_a_row: int) -> float:
-    if not QUANTITIES["has_cores"](record):
-        return math.nan
-    return QUANTITIES["restricted_seconds_from_launch"](record, target, in_a_row)
+def speedup_with_a_core_each(rules: Rules, row: Values) -> Measured | None:
+    if rules.oversubscribed(row["cell"]):
+        return None
+    return rules.estimates.of("architectures.speedup", row["cell"], _SERIAL)
 
 
 @dataclass(frozen=True)
@@ -117,7 +117,8 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> li
     title = f"How much sooner {workers} workers bring PPO to 4,800 on HalfCheetah"
     with open_canvas("architectures", (7.6, 2 + 0.3 * len(bars)), title) as canvas:
         axes = canvas.panels[0]
-        axes.set_xlim(0, 1.2 * max(1, *(max(bar.speedup.value, bar.step_speedup) for bar in bars)))
+        ends = [max(bar.speedup.value, bar.step_speedup) for bar in bars if not bar.speedup.unreached]
+        axes.set_xlim(0, 1.2 * max([1.0, *ends]))
         label_rows(axes, [bar.label for bar in bars])
         for place, bar in enumerate(bars):
             _draw_row(axes, place, bar)

@@ -18,6 +18,7 @@ from experiments.machine.hosts import Host
 from experiments.planning.profile import load_profile
 from experiments.planning.study import check_distinct, load_study, stored_tables, study_named
 from experiments.running import execution
+from plots import report
 
 STUDY = """
 [groups.speed]
@@ -261,3 +262,11 @@ def test_a_file_without_its_option_gets_a_hint(call, capsys):
     error = capsys.readouterr().err
     assert "--study mine.toml" in error
     assert "usage: prl reproduce" in error
+
+
+def test_a_quantity_that_the_records_lack_is_named_without_a_traceback(call, capsys):
+    comparison = '[[comparison]]\nid = "lacking"\nquantity = "peak_bytes"\nsubjects = "speed-serial"\n'
+    Path("mine.toml").write_text(STUDY + comparison)
+    assert call("--study", "mine.toml") == 0
+    assert report.main(["out"]) == 2
+    assert "mine.lacking" in capsys.readouterr().err
