@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
@@ -20,13 +21,14 @@ from plots.figures.drawing import BLACK, SALMON, SLATE, TURQUOISE
 from plots.figures.interval_figure import mark_cut_interval
 from plots.figures.stacked_bars import label_rows
 from plots.records import RecordSet
-from plots.render.blocks import Block
+from plots.render.blocks import Answer, Block
 from plots.render.cells import unreached_cell
-from plots.render.formats import NOTHING, number
+from plots.render.formats import NOTHING, number, with_interval
 from plots.verdicts.rules import Rules
 from prl.records import Record
 
 _SERIAL = "ppo-serial"
+_ASYNCHRONOUS = {"A3C": "easy-a3c", "IMPALA": "easy-impala", "Ape-X": "replay-apex"}
 _BAR_HEIGHT = 0.62
 _LOST: dict[str, Any] = {"facecolor": "white", "edgecolor": SALMON, "hatch": "////", "label": "lost to more steps"}
 _GAINED: dict[str, Any] = {"facecolor": TURQUOISE, "label": "gained by fewer steps"}
@@ -64,10 +66,11 @@ class _Bar:
     speedup: Measured  # in seconds to the target
     step_speedup: float  # in steps/s
     held: Measured  # the share of the seeds that held the target
+    is_control: bool
 
 
 def _bars(study: Study, estimates: Estimates, workers: int) -> list[_Bar]:
-    """The measured rows of the first table, the fastest first."""
+    """The measured rows of the first table. The fastest comes first, and the control last."""
     bars = []
     for row in study.views[0].rows:
         assert isinstance(row, dict)
@@ -76,9 +79,8 @@ def _bars(study: Study, estimates: Estimates, workers: int) -> list[_Bar]:
         step_speedup = estimates.of("architectures.step_speedup", cell, _SERIAL)
         held = estimates.of("architectures.held", cell)
         if speedup and step_speedup and held:
-            label = row["label"] + "*" * bool(speedup.oversubscribed)
-            bars.append(_Bar(label, speedup, step_speedup.value, held))
-    return sorted(bars, key=lambda bar: (bool(bar.speedup.unreached), -bar.speedup.value))
+            bars.append(_Bar(row["label"], speedup, step_speedup.value, held, cell.startswith("ppo-control")))
+    return sorted(bars, key=lambda bar: (bar.is_control, bool(bar.speedup.unreached), -bar.speedup.value))
 
 
 def _draw_speedup(axes: Axes, place: int, bar: _Bar) -> None:
@@ -99,7 +101,7 @@ def _write_beside(axes: Axes, place: float, speedup: str, held: str, vertical: s
 
 
 def _draw_row(axes: Axes, place: int, bar: _Bar) -> None:
-    held = f"{round(bar.held.value * bar.held.n)} of {bar.held.n}"
+    held = _seeds(bar.held)
     if words := unreached_cell(bar.speedup):
         axes.text(0.02, place, f"target {words}", va="center", fontsize=9, style="italic")
         _write_beside(axes, place, NOTHING, held)
@@ -108,10 +110,33 @@ def _draw_row(axes: Axes, place: int, bar: _Bar) -> None:
         _write_beside(axes, place, number(bar.speedup.value), held)
 
 
+def _seeds(held: Measured) -> str:
+    return f"{round(held.value * held.n)} of {held.n}"
+
+
+def _sentences(bars: list[_Bar], estimates: Estimates, workers: int) -> Iterator[str]:
+    reached = [bar for bar in bars if not (bar.is_control or bar.speedup.unreached)]
+    if len(reached) > 1:
+        first, last = (f"{with_interval(bar.speedup)} ({bar.label})" for bar in (reached[0], reached[-1]))
+        yield f"With {workers} workers, PPO's speedup to the target ranged from {first} down to {last}."
+    eight = [estimates.of("architectures.held", f"ppo-eight-{name}") for name in ("all-reduce", "server", "gossip")]
+    if all(eight):
+        sentence = "With 8 workers, {} seeds held it with all-reduce, {} with a server, and {} with gossip."
+        yield sentence.format(*(_seeds(held) for held in eight if held))
+    figures = []
+    for name, cell in _ASYNCHRONOUS.items():
+        speedup = estimates.of("architectures.speedup", cell)
+        if speedup and not speedup.unreached:
+            figures.append(f"{with_interval(speedup)} for {name}{' (oversubscribed)' * speedup.oversubscribed}")
+    if figures:
+        yield f"On easy tasks, the speedup over the serial algorithm was {', '.join(figures)}."
+
+
 def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block]:
     cells = (cell for cell in records.runs if cell.startswith("architectures.ppo-all-reduce-"))
     workers = max((int(cell.rpartition("-")[2]) for cell in cells), default=2)
-    bars = _bars(study, Estimates(records, "architectures."), workers)
+    estimates = Estimates(records, "architectures.")
+    bars = _bars(study, estimates, workers)
     if not bars:
         return []
     title = f"How much sooner {workers} workers bring PPO to 4,800 on HalfCheetah"
@@ -119,9 +144,11 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> li
         axes = canvas.panels[0]
         ends = [max(bar.speedup.value, bar.step_speedup) for bar in bars if not bar.speedup.unreached]
         axes.set_xlim(0, 1.2 * max([1.0, *ends]))
-        label_rows(axes, [bar.label for bar in bars])
+        label_rows(axes, [bar.label + "*" * bar.speedup.oversubscribed for bar in bars])
         for place, bar in enumerate(bars):
             _draw_row(axes, place, bar)
+        if bars[-1].is_control:
+            axes.axhline(len(bars) - 1.5, color=BLACK, linewidth=0.6)
         axes.axvline(1, color=BLACK, linewidth=1, linestyle=":", label="serial run")
         _write_beside(axes, -0.5, "speedup", "seeds that\ngot there", "bottom")
         axes.set_xlabel("speedup over the serial run, in seconds to the target")
@@ -129,6 +156,8 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> li
         canvas.legend(columns=3, note="* This architecture has more busy threads than cores." * is_starred)
         caption = (
             "The dot is the speedup to the target. A faster rate of steps gives the dark part, and the steps that the "
-            "target takes add to it or take from it. A seed that misses the target counts with its whole run."
+            "target takes add to it or take from it. A seed that misses the target counts with its whole run, and an "
+            "arrow marks an interval that continues."
         )
-        return [canvas.figure(caption, "The speedup of each architecture to the target")]
+        figure = canvas.figure(caption, "The speedup of each architecture to the target")
+    return [Answer(tuple(_sentences(bars, estimates, workers))), figure]
