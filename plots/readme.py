@@ -1,7 +1,7 @@
 """Writes the stored results into README.md and the manual.
 
 It fills the parts between comments (plots/pages/parts.py), refreshes the figures that sentences quote
-(plots/pages/quoted_figures.py), and draws the findings' figure from the stored run of the stopwatch.
+(plots/pages/quoted_figures.py), and draws the manual's figure of the stopwatch's stored run.
 """
 
 from __future__ import annotations
@@ -36,6 +36,7 @@ README = ROOT / "README.md"
 _FIGURE = ROOT / "docs/stopwatch.svg"
 REFERENCE = freeze.REFERENCE
 _STOPWATCH = ROOT / "results/reference/stopwatch"
+_ARCHITECTURES = ROOT / "results/reference/architectures"
 _ZOO = ROOT / "results/reference/zoo"
 BENCH_SAMPLES = REFERENCE.with_name("bench-amd-epyc-avx2-2-cores")
 COMPARE_SAMPLES = REFERENCE.with_name("compare-intel-xeon-avx-512-2-cores")
@@ -99,12 +100,13 @@ def manual_pages() -> dict[Path, str]:
 
 
 def published_files(reference: Material, amendments: Amendments) -> dict[Path, str]:
-    """The README, the manual's pages and the findings' figure, as the stored results give them. Raises ValueError."""
+    """The README, the manual's pages and the stopwatch's figure, as the stored results give them. Raises ValueError."""
     stored = {
         "docs/other-libraries.md": manual.library_speedups(COMPARE_SAMPLES),
         _PARTS_PAGE: figures_of_parts(ROOT / _PARTS_PAGE),
         str(REFERENCE.relative_to(ROOT)): [*reference.estimates, *figures_of_run(reference, amendments)],
         str(_ZOO.relative_to(ROOT)): front_page.quotable_figures(_ZOO),
+        str(_ARCHITECTURES.relative_to(ROOT)): gather(_ARCHITECTURES / "records").estimates,
     }
     tally = part_text(Paragraph(tally_text(reference)), tally_table(reference.claims, amendments))
     stopwatch = gather(_STOPWATCH / "records")

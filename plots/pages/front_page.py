@@ -39,7 +39,7 @@ _TITLES = {
 _ROWS_ONLY_IN_THE_REPORT = {"speedup": "single-process PPO", "communication": "together"}
 _SHORT_HEADINGS = {"serial seconds": "serial, s", "time spent collecting": "collecting"}
 _SOURCE_LINK = re.compile(r"^\| \[([\w-]+)\]\(\.\./(\S+)\)", re.MULTILINE)
-_SEED_ROWS = ("serial", "all-reduce", "pipelined", "asynchronous", "Stable-Baselines3")
+_SEED_ROWS = ("serial", "all-reduce", "Stable-Baselines3")
 
 
 def quick_output(packed_run: Path) -> str:

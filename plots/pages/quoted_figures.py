@@ -40,7 +40,9 @@ def _term(estimates: Mapping[str, Measured], name: str) -> float:
         return float(name)
     if name not in estimates:
         raise ValueError(f"the linked run has no estimate {name}")
-    if estimates[name].faults or estimates[name].oversubscribed:
+    # Workers that share cores distort a timing, but not the steps, returns or bytes of a synchronous run.
+    is_distorted = estimates[name].oversubscribed and estimates[name].depends_on not in ("seed", "machine")
+    if estimates[name].faults or is_distorted:
         raise ValueError(f"{name} failed a check or was oversubscribed, so no sentence may rest on it")
     return estimates[name].value
 
