@@ -71,12 +71,14 @@ def _with_fewer_digits(value: Any) -> Any:
 
 
 def with_short_curves(record: dict[str, Any]) -> dict[str, Any]:
-    """Shortens what a record holds for each round, since last digits do not compress. Its totals stay exact."""
+    """Shortens what a record holds for each round or final episode, since last digits do not compress. Its totals stay exact."""
     if "curve" not in record:
         return record
     copy = {**record, "curve": _with_fewer_digits(record["curve"])}
     if "diagnostics" in record:
         copy["diagnostics"] = []
+    if returns := (record.get("final_evaluation") or {}).get("returns"):
+        copy["final_evaluation"] = {**record["final_evaluation"], "returns": _with_fewer_digits(returns)}
     if rounds := record.get("seconds", {}).get("rounds"):
         copy["seconds"] = {**record["seconds"], "rounds": _with_fewer_digits(rounds)}
     return copy

@@ -28,7 +28,7 @@ from plots.verdicts.rules import Rules
 from prl.records import Record
 
 _SERIAL = "ppo-serial"
-_ASYNCHRONOUS = {"A3C": "easy-a3c", "IMPALA": "easy-impala", "Ape-X": "replay-apex"}
+_ASYNCHRONOUS = {"A3C": "easy-a3c", "its control": "easy-control", "IMPALA": "easy-impala", "Ape-X": "replay-apex"}
 _BAR_HEIGHT = 0.62
 _LOST: dict[str, Any] = {"facecolor": "white", "edgecolor": SALMON, "hatch": "////", "label": "lost to more steps"}
 _GAINED: dict[str, Any] = {"facecolor": TURQUOISE, "label": "gained by fewer steps"}
