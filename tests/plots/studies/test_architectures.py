@@ -8,7 +8,8 @@ from program import ROOT, ROUND_STEPS, train
 
 from plots.estimates.estimates import Estimates
 from plots.records import load_records
-from plots.studies.architectures import step_bytes_of_all_workers
+from plots.studies.architectures import speedup_with_a_core_each, step_bytes_of_all_workers
+from plots.verdicts.rules import Rules
 
 STORED = ROOT / "results/reference/architectures"
 # The group of the search that chose each row's settings.
@@ -99,3 +100,9 @@ def test_the_two_parts_of_a_bar_give_its_speedup(records, cell):
         estimates.of(f"architectures.{name}", cell).value for name in ("speedup", "step_speedup", "steps_ratio")
     )
     assert speedup == pytest.approx(speed / steps)
+
+
+def test_eight_workers_on_two_cores_get_no_speedup(records):
+    rules = Rules(records, "architectures")
+    assert speedup_with_a_core_each(rules, {"cell": "ppo-eight-all-reduce"}) is None
+    assert speedup_with_a_core_each(rules, {"cell": "ppo-all-reduce-2"}).value > 0
