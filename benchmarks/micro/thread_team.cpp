@@ -10,6 +10,7 @@
 
 #include <tbb/parallel_for.h>
 #include <tbb/task_arena.h>
+#include <tbb/task_scheduler_observer.h>
 
 #include <algorithm>
 #include <array>
@@ -59,9 +60,20 @@ class TbbThreads final : public LoopThreads {
   int size() const override { return kThreads; }
 };
 
+// Pins oneTBB's threads as the team's are pinned.
+class TbbCoreShares final : public tbb::task_scheduler_observer {
+ public:
+  explicit TbbCoreShares(tbb::task_arena& arena) : task_scheduler_observer(arena) { observe(); }
+  void on_scheduler_entry(bool is_worker) override { keep_to_core_share(is_worker ? 1 : 0, kThreads); }
+  void on_scheduler_exit(bool is_worker) override {
+    if (!is_worker) leave_core_share();
+  }
+};
+
 void lend_onetbb(const Work& work) {
   // The arena stays, so that oneTBB's threads start only once.
   static tbb::task_arena arena(kThreads);
+  static TbbCoreShares shares(arena);
   arena.execute([&] {
     TbbThreads threads;
     const LoopThreadsScope lending(&threads);

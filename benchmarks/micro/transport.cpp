@@ -17,6 +17,7 @@
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
 #include "core/numerics/aligned_buffer.hpp"
+#include "parallel/transport/core_share.hpp"
 #include "parallel/transport/mpi/mpi_transport.hpp"
 #include "parallel/transport/process_group.hpp"
 #include "parallel/transport/shared_memory_transport.hpp"
@@ -103,8 +104,11 @@ void count_bytes(benchmark::State& state, const Pattern& pattern) {
 }
 
 void measure_first(benchmark::State& state, const Pattern& pattern, SharedMailboxes& mailboxes) {
+  const CoreShare cores(0, 2);
   SharedMemoryTransport transport(mailboxes, 0);
   Partner partner(pattern, transport);
+  // The clock starts once the other worker is up, as it does for MPI ranks.
+  partner.run(1);
   while (state.KeepRunning()) partner.run(1);
   partner.check(state);
   count_bytes(state, pattern);
@@ -113,8 +117,9 @@ void measure_first(benchmark::State& state, const Pattern& pattern, SharedMailbo
 
 // The second worker counts the iterations, so it needs no telling when to end.
 void run_second(const Pattern& pattern, SharedMailboxes& mailboxes, IterationCount iterations) {
+  const CoreShare cores(1, 2);
   SharedMemoryTransport transport(mailboxes, 1);
-  Partner(pattern, transport).run(iterations);
+  Partner(pattern, transport).run(1 + iterations);
 }
 
 void between_processes(benchmark::State& state, const Pattern& pattern) {

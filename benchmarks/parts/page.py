@@ -96,6 +96,7 @@ def _messages(samples: Samples) -> list[Block]:
             " The sender writes each message anew and the receiver reads all of it, which the OSU benchmarks omit by "
             f"default. On one core, that alone takes {_scaled(local, 1e6)} µs for 1 MiB."
         )
+    answer += " 'MPI' is prl's transport over MPI, with buffers in ordinary pages, and not the bare library."
     return [Paragraph(answer), figures.messages_figure(microseconds, gigabytes)]
 
 
@@ -111,8 +112,9 @@ def _all_reduce(samples: Samples) -> list[Block]:
     answer += " as fast with prl's direct messages."
     answer += _where_no_lead("`MPI_Allreduce`", direct, " than those messages")
     limit = (
-        "prl's rows also compute the norm of the sum, for which its messages need a second, tiny collective. They sum "
-        "in a fixed order. MPI promises no order, which matters only with more than two ranks."
+        "prl's rows also copy the sum into the parameters and compute its norm, for which its messages need a second, "
+        "tiny collective. They sum in a fixed order. MPI promises no order, which matters only with more than two "
+        "ranks."
     )
     columns = [f"{size} ({_scaled(samples.seconds(library[key]), 1e6)} µs)" for key, size in rows.GRADIENTS.items()]
     lines = [
@@ -156,12 +158,14 @@ def _step_costs(samples: Samples) -> list[Block]:
         if cost is None:
             clauses.append(f"nowhere with {label}")
         elif cost == min(own):
-            clauses.append(f"below {cost:g} µs with {label}")
+            clauses.append(f"before the smallest cost with {label}")
         else:
             clauses.append(f"at about {number(cost, 2)} µs with {label}")
     if not curves:
         raise NotMeasuredError
     answer = f"As the added cost of a step grows, the speedup passes 1 {_listed(clauses)}."
+    answer += " Workers also divide the policy's inference, so they can gain without any added cost."
+    answer += " Costs under about 1 µs are approximate, because the added delay computes in whole blocks."
     return [Paragraph(answer), figures.step_cost_figure(curves)]
 
 
@@ -175,6 +179,8 @@ def _team(samples: Samples) -> list[Block]:
     answer += " A rollout has 16 environments of CartPole-v1, and an update has a minibatch of 64, all in float32."
     if _does_whole_job(samples):
         answer += " The calling thread writes the weights before each rollout, and then reads its steps."
+    answer += " The serial rollout steps two batches of 8. An update's norm and Adam stay on one thread here, whereas"
+    answer += " a training divides them too."
     lines = []
     for work, label in rows.TEAM_WORK.items():
         gains = [_ratio(samples.speedup(f"{work}/{threads}", f"{work}/serial")) for threads in ("prl", "onetbb")]
@@ -196,8 +202,10 @@ def _kernels(samples: Samples) -> list[Block]:
     if peak := samples.rate(rows.PEAK):
         answer += f", on a core whose peak is {number(peak.value / 1e9)} GFLOP/s"
     method = (
-        "Both sides compute in float32 on one thread. The updates have minibatches of 64. A product is repeated on the "
-        "same operands, so its data stays in the core's cache if it fits there."
+        "Both sides compute in float32 on one thread. The updates have minibatches of 64, and both use prl's loss and "
+        "Adam. Only the network's passes differ, and autograd's include copying their results. The products omit the "
+        "gradient of a layer's input. A product is repeated on the same operands, so its data stays in the core's "
+        "cache if it fits there."
     )
     return [Paragraph(f"{answer}."), figures.products_figure(samples), Paragraph(method)]
 
@@ -256,8 +264,8 @@ def _in_trainings(samples: Samples) -> list[Block]:
     method = (
         "A short run of `prl train` follows each benchmark, and `benchmarks/parts/trainings.py` has its options. Each "
         "time is a median. For messages and all-reduce, the benchmark's time is without the writing and reading. A "
-        "training's all-reduce is the transfer and synchronisation in its record. The benchmarks of whole rounds are "
-        "trainings themselves."
+        "training's all-reduce is the transfer and synchronisation in its record. That omits the benchmark's copy of "
+        "the sum, which lowers those ratios. The benchmarks of whole rounds are trainings themselves."
     )
     columns = ("part", "benchmark, µs", "training, µs", "training over benchmark")
     table = _table("trainings", "The time of each part, alone and in a training", columns, lines)
@@ -274,12 +282,12 @@ def _plain_program(samples: Samples) -> list[Block]:
         times = [_scaled(samples.seconds(name), 1e3) for name in (plain, tuned)]
         lines.append((label, *times, _ratio(gains[mode])))
     answer = f"prl is {_span(_known(gains))} times as fast as `examples/plain_ppo`, with the same settings."
-    answer += " That program learns with autograd and LibTorch's unfused Adam, and acts on one observation at a time."
+    answer += " Nearly all of a round is learning, which that program does with autograd and LibTorch's unfused Adam."
     answer += " Both take 2,048 steps in 16 environments, and then 320 updates with minibatches of 64, in float32."
     columns = ("mode", "plain, ms", "prl, ms", "prl's speedup")
     return [
         Paragraph(answer),
-        _table("plain", "A round of PPO on Pendulum-v1, with one or two workers", columns, lines),
+        _table("plain", "The first round of PPO on Pendulum-v1, with one or two workers", columns, lines),
     ]
 
 
