@@ -71,7 +71,7 @@ def document_parts(reference: Material) -> dict[str, str]:
     """The run's verdicts and tables. The report has more columns, the intervals, and each table's limit."""
     parts = {"text: tally": part_text(Paragraph(tally_text(reference)))}
     for answered in answered_tables(reference):
-        parts[f"short: {answered.table.id}"] = part_text(front_page.document_table(answered.table))
+        parts[f"short: {answered.table.id}"] = part_text(front_page.timed_table(answered, reference))
     tables_of_study = own_function(built_in_studies()[ALGORITHMS_STUDY], "readme_tables")
     for name, table in tables_of_study(reference.records).items():
         parts[f"short: {name}"] = part_text(front_page.algorithms_table(table, ROOT / "docs/algorithms.md"))

@@ -75,12 +75,6 @@ def amended_counts(claims: Iterable[Judged], amendments: Amendments) -> tuple[in
     return len(amended), sum(any(entry.changes_verdict for entry in entries) for entries in amended)
 
 
-def amended_link(claims: Iterable[Judged], amendments: Amendments) -> Link:
-    amended, changed = amended_counts(claims, amendments)
-    text = f"We changed the criteria of {amended} claims after seeing data. For {changed}, that changes the verdict."
-    return Link(text, "amendments")
-
-
 def failed_check_warnings(material: Material) -> list[str]:
     if failed := sum(bool(estimate.faults) for estimate in material.estimates):
         text = f"{whole(failed)} of {whole(len(material.estimates))} estimates failed a check, and decide nothing."

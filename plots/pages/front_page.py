@@ -22,9 +22,12 @@ from plots.records import load_records
 from plots.records.archive import unpacked
 from plots.render.blocks import Figure, Row, Table
 from plots.render.cells import WithBounds
+from plots.render.formats import inline_cell, tenths
 from plots.render.text import Link
 from plots.studies import own_function
+from plots.studies.ppo.timing import Timing
 from plots.tables.declared import filled_table
+from plots.tables.document_table import Answered
 from plots.verdicts import Verdict
 from plots.verdicts.material import Material, gather
 
@@ -32,7 +35,7 @@ _KNOWN_LIBRARIES = ("Stable-Baselines3", "CleanRL")
 _ONLY_IN_THE_REPORT = ("steps/s,", "ms, Ray with", "% of a round,", "final return,", "verdict", "reason")
 _SOURCES = {"PyTorch": "PyTorch and Ray", "Ray": "PyTorch and Ray"}
 _TITLES = {
-    "speedup": "Speedup over one process",
+    "speedup": "Speedup of PPO over one process",
     "convergence": "Convergence: environment steps until the return stays above -200",
     "communication": "Communication: milliseconds in each training iteration, with 8 workers",
 }
@@ -133,6 +136,21 @@ def document_table(table: Table) -> Table:
     short = replace(short, rows=tuple(row for row in short.rows if row.cells[0] != omitted))
     sources = [column.rpartition(", ")[2] for column in short.columns]
     return replace(short, title=_TITLES[table.id], columns=tuple(_SOURCES.get(source, source) for source in sources))
+
+
+def timed_table(answered: Answered, run: Material) -> Table:
+    """A table of the PPO document, with a title that says under which conditions our columns were timed."""
+    table = document_table(answered.table)
+    if answered.regime != "wait" or table.id not in _TITLES:
+        return table
+    conditions = f"In our runs, workers share {run.records.usable_cores} cores and steps sleep"
+    if table.id != "speedup":
+        return replace(table, title=f"{table.title}. {conditions}")
+    native = Timing(run.records, "as_is")
+    reported = next(row["speedup"] for row in run.documents.rows("D4.scaling") if row["workers"] == 2)
+    speedups = [_bare(inline_cell(native.speedup(cell))) for cell in ("torch-ray-2", "mpi-2")]
+    real_steps = Row(("distributed PPO, real steps", "2", tenths(reported), *speedups))
+    return replace(table, title=f"{table.title}. {conditions}, except in the last row", rows=(*table.rows, real_steps))
 
 
 def libraries_table(samples: Path) -> Table:

@@ -6,12 +6,14 @@ import re
 from collections import Counter
 from collections.abc import Mapping
 from pathlib import Path
+from statistics import median
 
 from plots.estimates.measured import Measured
 from plots.pages.answers import amended_counts, decidable_claims, stated_claims
 from plots.verdicts import Kind
 from plots.verdicts.amendments import Amendments
 from plots.verdicts.material import Material
+from prl.measuring.estimates import half_width
 
 # The package `benchmarks` computes these, and builds on this one. They are therefore read from its page.
 _ON_THE_PAGE_OF_PARTS = {
@@ -26,7 +28,8 @@ def _as_estimates(figures: Mapping[str, float]) -> list[Measured]:
 
 
 def figures_of_run(run: Material, amendments: Amendments) -> list[Measured]:
-    """The counts of verdicts, and the milliseconds for which each program's emulated steps sleep."""
+    """The counts of verdicts, the milliseconds that emulated steps sleep, and how precise the algorithms' table is."""
+    speedups = [estimate for estimate in run.estimates if estimate.id.startswith("algorithms.run_speedup:")]
     decidable = decidable_claims(run)
     verdicts = Counter(claim.verdict.kind for claim in decidable)
     amended, changed = amended_counts(run.claims, amendments)
@@ -40,6 +43,9 @@ def figures_of_run(run: Material, amendments: Amendments) -> list[Measured]:
         "sleep in prl": 1e3 * run.records.calibration["step_cost_seconds"],
         "sleep in Ray": 1e3 * run.records.calibration["design_step_cost_seconds"],
     }
+    if widths := [half_width(speedup) for speedup in speedups if speedup.n > 1]:
+        figures["launches of a speedup"] = median(speedup.n for speedup in speedups)
+        figures["half-width of a speedup"] = median(widths)
     return _as_estimates(figures)
 
 

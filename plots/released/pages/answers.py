@@ -5,14 +5,16 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Mapping
 
-from plots.pages.answers import opening, stated_claims
+from plots.pages.answers import amended_counts, opening, stated_claims
 from plots.pages.headline import Answered
 from plots.pages.standard.notes import listed
 from plots.released.pages.checks import checks_sentence
 from plots.render.formats import with_interval
+from plots.render.text import Link
 from plots.studies.whole_training.headline import opening_sentences
 from plots.studies.workers.precision import control_sentence
 from plots.verdicts import Kind
+from plots.verdicts.amendments import Amendments
 from plots.verdicts.evidence import Judged
 from plots.verdicts.material import Material
 from prl.measuring.decisions import Side, compared
@@ -65,3 +67,9 @@ def claims_sentence(claims: Iterable[Judged], scope: str = "") -> str:
 def answers(material: Material, tables: Iterable[Answered]) -> tuple[str, ...]:
     checks = checks_sentence(material.estimates)
     return (*opening(material), claims_sentence(material.claims), control_sentence(material.records), checks)
+
+
+def amended_link(claims: Iterable[Judged], amendments: Amendments) -> Link:
+    amended, changed = amended_counts(claims, amendments)
+    text = f"We changed the criteria of {amended} claims after seeing data. For {changed}, that changes the verdict."
+    return Link(text, "amendments")

@@ -66,7 +66,8 @@ def _workers_text(trainings: Sequence[Training]) -> str:
 
 def readme_tables(records: RecordSet) -> dict[str, Table]:
     trainings, _ = trainings_of(studies_of_plan(records.plan)[ALGORITHMS_STUDY], records)
-    return {ALGORITHMS_STUDY: tables.speedup_table(trainings, _workers_text(trainings))}
+    workers = f"{_workers_text(trainings)} on {records.usable_cores} cores"
+    return {ALGORITHMS_STUDY: tables.speedup_table(trainings, workers)}
 
 
 def blocks(study: Study, documents: Documents, records: RecordSet, stated: Stated) -> list[Block]:

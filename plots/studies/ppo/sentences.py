@@ -105,7 +105,7 @@ def communication_finding(times: list[Comparison], as_lists: Estimate | None) ->
     )
     if sound(as_lists):
         text += f", or in {inline_cell(as_lists, 2)} ms if they are lists of small arrays"
-    return f"{text}."
+    return f"{text}. As in the document, the weights are serialised and sent for each actor separately."
 
 
 def communication_limit(documents: Documents, workers: int) -> str:

@@ -1,0 +1,70 @@
+"""How far a run's verdicts can be trusted: which ones an earlier criterion did not give, or another CPU did not."""
+
+from __future__ import annotations
+
+import csv
+import tomllib
+
+from experiments.criteria.definitions import FOLDER
+from plots.pages.answers import stated_claims
+from plots.pages.claim_sentences import measurement_sentence
+from plots.pages.verdict_table import deciding_evidence
+from plots.records.stored import STORED
+from plots.render.blocks import Block, Bullets, FilesOnly, Heading, Paragraph, Row, Table
+from plots.render.text import Link, literal
+from plots.verdicts import Kind
+from plots.verdicts.amendments import Amendments
+from plots.verdicts.material import Material
+
+STORED_VERDICTS = STORED / "verdicts_by_cpu.csv"
+_COLUMNS = ("claim", "cpu", "cores", "commit", "verdict", "measurement")
+_OTHER_CPUS = "Those runs were judged by the same criteria, but their commits, and perhaps their seeds, differ too."
+
+
+def cpu_table(material: Material) -> Table:
+    """The run's verdicts as rows of STORED_VERDICTS. Only a test under the frozen criteria gets a row."""
+    plan = material.records.plan
+    run = (literal(plan["machine"]["cpu"]), str(material.records.usable_cores), literal(plan["build"]["commit"]))
+    rows = []
+    for claim in stated_claims(material.claims):
+        if claim.id in material.tested and claim.verdict.kind is not Kind.NOT_RUN:
+            sentences = [measurement_sentence(claim.id, row) for row in deciding_evidence(claim)]
+            rows.append(Row((claim.id, *run, claim.verdict.kind.value, " ".join(sentences))))
+    return Table("verdicts_by_cpu", "The verdicts of this run, with its CPU", _COLUMNS, tuple(rows))
+
+
+def other_verdicts(material: Material) -> dict[str, list[Row]]:
+    """By claim, this run's row and then those of the stored CPUs on which the verdict was another."""
+    lines = STORED_VERDICTS.read_text(encoding="utf-8").splitlines() if STORED_VERDICTS.is_file() else []
+    stored = [Row(tuple(literal(line[column]) for column in _COLUMNS)) for line in csv.DictReader(lines)]
+    found = {}
+    for own in cpu_table(material).rows:
+        claim, cpu, _, _, verdict, _ = own.cells
+        of_claim = [row for row in stored if row.cells[0] == claim and row.cells[1] != cpu]
+        if others := [row for row in of_claim if row.cells[4] != verdict]:
+            found[str(claim)] = [Row(own.cells, strong=True), *others]
+    return found
+
+
+def _criterion_blocks(material: Material, amendments: Amendments) -> list[Block]:
+    trust = tomllib.loads((FOLDER / "amendments.toml").read_text(encoding="utf-8"))["trust"]
+    confirmed = [claim.id for claim in stated_claims(material.claims) if claim.verdict.kind is Kind.CONFIRMED]
+    rejudged = {name for name, entries in amendments.items() if any(entry.changes_verdict for entry in entries)}
+    named = [name for name in confirmed if name in rejudged or name in trust["unconfirmed"]]
+    blocks: list[Block] = []
+    if named:
+        finding = f"An earlier criterion or setting did not give {len(named)} of the {len(confirmed)} confirmations:"
+        blocks.append(Paragraph(f"**{finding}** {', '.join(named)}. We changed it after we had seen data."))
+    if doubts := tuple(f"{name} {doubt}" for name, doubt in trust["least"].items() if name in confirmed):
+        blocks += [Paragraph("These confirmations deserve the least trust:"), Bullets(doubts)]
+    return [*blocks, Paragraph(Link("The amendments list every earlier criterion, and why it changed.", "amendments"))]
+
+
+def trust_blocks(material: Material, amendments: Amendments) -> list[Block]:
+    blocks = [Heading(3, "How far the verdicts can be trusted"), *_criterion_blocks(material, amendments)]
+    if differing := other_verdicts(material):
+        finding = f"These verdicts came out otherwise on another CPU: {', '.join(differing)}."
+        title = "Verdicts that differ between CPUs, with this run's in bold"
+        rows = tuple(row for of_claim in differing.values() for row in of_claim)
+        blocks += [Paragraph(f"**{finding}** {_OTHER_CPUS}"), Table("other_cpus", title, _COLUMNS, rows)]
+    return [*blocks, FilesOnly("", (cpu_table(material),))]
