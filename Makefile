@@ -106,7 +106,7 @@ check_gpu_torch := $(if $(libtorch),$(gpu_torch) check)
 
 reproduce_programs := reproduce_programs
 reproduce_needs := $(ray)
-reference := results/reference/intel-xeon-avx-512-2-cores
+reference := results/reference/amd-epyc-avx2-2-cores
 cmake_options = $(own_torch) $(CMAKE_ARGS)
 
 # The quick profile needs LibTorch only for a GPU, and never Ray. Most benchmarks need neither. The program is compiled alike
@@ -114,7 +114,7 @@ cmake_options = $(own_torch) $(CMAKE_ARGS)
 lacks_torch :=
 needs_no_torch :=
 ifeq (quick,$(PROFILE))
-  reference := results/machines/intel-xeon-avx-512-2-cores.tar.xz
+  reference := results/machines/amd-epyc-avx2-2-cores.tar.xz
   needs_no_torch := $(if $(filter-out reproduce prl plots difference,$(MAKECMDGOALS)),,1)
 endif
 ifeq (bench-programs,$(MAKECMDGOALS))

@@ -38,7 +38,7 @@ from experiments.planning.study import Study, load_studies
 from experiments.running.freshness import write_json
 
 FILE = FOLDER / "frozen.json"
-REFERENCE = FOLDER.parent / "results" / "reference" / "intel-xeon-avx-512-2-cores"
+REFERENCE = FOLDER.parent / "results" / "reference" / "amd-epyc-avx2-2-cores"
 # This function reads the records and the studies, calls each study's `judge`, and may overrule its verdicts.
 _JUDGES_ALL = "plots.verdicts.material.gather"
 

@@ -16,7 +16,7 @@ from experiments.planning.quick import ALGORITHMS_STUDY, SEEDS_STUDY
 from experiments.running.freshness import read_json, write_whole
 from plots.estimates.declared import built_in_studies
 from plots.pages import front_page, manual, quick
-from plots.pages.answers import tally_table, tally_text
+from plots.pages.answers import tally_text
 from plots.pages.headline import answered_tables
 from plots.pages.parts import with_parts
 from plots.pages.quoted_figures import figures_without_estimate, linked_pages, with_current_figures
@@ -42,7 +42,6 @@ BENCH_SAMPLES = REFERENCE.with_name("bench-amd-epyc-avx2-2-cores")
 COMPARE_SAMPLES = REFERENCE.with_name("compare-intel-xeon-avx-512-2-cores")
 _ADVICE = BENCH_SAMPLES / "advice-example.json"
 _PARTS_PAGE = "docs/benchmark-results.md"
-_TALLY = "table: tally"
 
 
 def part_text(*blocks: Block) -> str:
@@ -89,13 +88,13 @@ def front_page_parts() -> dict[str, str]:
     }
 
 
-def _filled(page: Path, parts: dict[str, str | None]) -> str:
+def _filled(page: Path, parts: dict[str, str]) -> str:
     return with_parts(str(page.relative_to(ROOT)), page.read_text(encoding="utf-8"), parts)
 
 
 def manual_pages() -> dict[Path, str]:
     """The manual's pages, with the parts that come from the samples of benchmarks. Raises ValueError."""
-    parts = {**sample_parts(), _TALLY: None}
+    parts = sample_parts()
     return {page: _filled(page, parts) for page in sorted(ROOT.glob("docs/*.md"))}
 
 
@@ -108,10 +107,9 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
         str(_ZOO.relative_to(ROOT)): front_page.quotable_figures(_ZOO),
         str(_ARCHITECTURES.relative_to(ROOT)): gather(_ARCHITECTURES / "records").estimates,
     }
-    tally = part_text(Paragraph(tally_text(reference)), tally_table(reference.claims, amendments))
     stopwatch = gather(_STOPWATCH / "records")
     stored[str(_STOPWATCH.relative_to(ROOT))] = stopwatch.estimates
-    parts: dict[str, str | None] = {**sample_parts(), **document_parts(reference), **front_page_parts(), _TALLY: tally}
+    parts = {**sample_parts(), **document_parts(reference), **front_page_parts()}
     files = {}
     for page in (README, *sorted(ROOT.glob("docs/*.md"))):
         files[page] = with_current_figures(_filled(page, parts), stored)

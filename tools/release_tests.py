@@ -22,7 +22,7 @@ from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parent.parent
-REFERENCE = ROOT / "results/reference/intel-xeon-avx-512-2-cores"
+REFERENCE = ROOT / "results/reference/amd-epyc-avx2-2-cores"
 _ERRORS_FILE = "release_errors.json"
 
 
@@ -53,9 +53,9 @@ def _assemble(tree: Path, release: str, build: Path) -> None:
     (tree / ".venv").symlink_to(sys.prefix)
     # The releases' tests read the reference run from a folder that is named after the machine that made it then.
     if REFERENCE.is_dir():
-        (tree / "results/reference/amd-epyc-avx2-2-cores").symlink_to(REFERENCE.name)
+        (tree / "results/reference/intel-xeon-avx-512-2-cores").symlink_to(REFERENCE.name)
         (tree / ".git/info").mkdir(exist_ok=True)
-        (tree / ".git/info/exclude").write_text("/results/reference/amd-epyc-avx2-2-cores\n", encoding="utf-8")
+        (tree / ".git/info/exclude").write_text("/results/reference/intel-xeon-avx-512-2-cores\n", encoding="utf-8")
 
 
 def _failed_tests(release: str, build: Path, pytest_arguments: list[str]) -> dict[str, str]:
