@@ -22,10 +22,8 @@ from plots.records import load_records
 from plots.records.archive import unpacked
 from plots.render.blocks import Figure, Row, Table
 from plots.render.cells import WithBounds
-from plots.render.formats import inline_cell, tenths
 from plots.render.text import Link
 from plots.studies import own_function
-from plots.studies.ppo.timing import Timing
 from plots.tables.declared import filled_table
 from plots.tables.document_table import Answered
 from plots.verdicts import Verdict
@@ -144,12 +142,9 @@ def timed_table(answered: Answered, run: Material) -> Table:
     if answered.regime != "wait" or table.id not in _TITLES:
         return table
     conditions = f"In our runs, workers share {run.records.usable_cores} cores and steps sleep"
-    if table.id != "speedup":
+    if not answered.with_real_steps:
         return replace(table, title=f"{table.title}. {conditions}")
-    native = Timing(run.records, "as_is")
-    reported = next(row["speedup"] for row in run.documents.rows("D4.scaling") if row["workers"] == 2)
-    speedups = [_bare(inline_cell(native.speedup(cell))) for cell in ("torch-ray-2", "mpi-2")]
-    real_steps = Row(("distributed PPO, real steps", "2", tenths(reported), *speedups))
+    real_steps = Row(tuple(map(_bare, answered.with_real_steps)))
     return replace(table, title=f"{table.title}. {conditions}, except in the last row", rows=(*table.rows, real_steps))
 
 

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from statistics import median
 
+from experiments.planning.quick import ALGORITHMS_STUDY
 from plots.estimates.measured import Measured
 from plots.pages.answers import amended_counts, decidable_claims, stated_claims
 from plots.verdicts import Kind
@@ -29,7 +30,7 @@ def _as_estimates(figures: Mapping[str, float]) -> list[Measured]:
 
 def figures_of_run(run: Material, amendments: Amendments) -> list[Measured]:
     """The counts of verdicts, the milliseconds that emulated steps sleep, and how precise the algorithms' table is."""
-    speedups = [estimate for estimate in run.estimates if estimate.id.startswith("algorithms.run_speedup:")]
+    speedups = [estimate for estimate in run.estimates if estimate.comparison == f"{ALGORITHMS_STUDY}.run_speedup"]
     decidable = decidable_claims(run)
     verdicts = Counter(claim.verdict.kind for claim in decidable)
     amended, changed = amended_counts(run.claims, amendments)

@@ -9,6 +9,7 @@ import pytest
 from plots.pages import trust
 from plots.pages.overview import claim_tables
 from plots.readme import REFERENCE
+from plots.render.blocks import FilesOnly
 from plots.render.data import table_csv
 from plots.render.markdown import render_markdown
 from plots.verdicts import Kind, Verdict
@@ -39,7 +40,7 @@ def test_a_confirmation_is_named_if_an_earlier_criterion_fails_it_today_or_faile
     run = with_verdicts(reference, dict.fromkeys(("D0.c4", "D1.c5", "D3.c4", "D3.c7"), Kind.CONFIRMED))
     changing = Amendment("", "", "", "", "", changes_verdict=True, general=False)
     amendments = {"D0.c4": [changing], "D1.c1": [changing], "D1.c5": [replace(changing, changes_verdict=False)]}
-    page = render_markdown(trust.trust_blocks(run, amendments))
+    page = render_markdown(block for block in trust.trust_blocks(run, amendments) if not isinstance(block, FilesOnly))
     assert re.findall(r"D\d\.c\d", page) == ["D0.c4", "D3.c4", "D3.c7", "D3.c7"]
 
 
@@ -62,7 +63,8 @@ def test_neither_the_same_cpu_nor_an_untested_run_is_compared(reference, tmp_pat
     assert trust.other_verdicts(reference) == {}
     store(with_verdicts(reference, {}), "another", tmp_path, monkeypatch)
     assert trust.other_verdicts(reference)
-    assert trust.other_verdicts(replace(reference, tested=set())) == {}
+    monkeypatch.setattr("plots.verdicts.material.tested_claims", lambda *_, **__: set())
+    assert trust.other_verdicts(replace(reference)) == {}
 
 
 def test_the_stored_verdicts_include_those_of_the_reference(reference):

@@ -1,5 +1,6 @@
 """Finds the intervals on a report's pages that no estimate of estimates.json accounts for."""
 
+import csv
 import re
 from collections import defaultdict
 from contextlib import contextmanager
@@ -7,6 +8,7 @@ from functools import cache
 from unittest import mock
 
 from plots.estimates.export import estimates_document
+from plots.pages.trust import STORED_VERDICTS
 from plots.records.stored import STORED
 from plots.render import formats
 from plots.verdicts.material import gather
@@ -47,12 +49,20 @@ def _estimates_of_stored_seeds():
     return estimates_document(seeds.records, seeds.estimates)["estimates"]
 
 
+def _is_stored_for_another_cpu(text, line):
+    """Such a row names its commit, and the stored verdicts of that commit have the interval."""
+    rows = csv.DictReader(STORED_VERDICTS.read_text(encoding="utf-8").splitlines())
+    return any(f"| {row['commit']} |" in line and text in row["measurement"] for row in rows)
+
+
 def untraced(page, formatted, document):
     """The lines of a Markdown page that have such an interval. `document` is the parsed estimates.json."""
     exported = {row["id"]: row for row in (*_estimates_of_stored_seeds(), *document["estimates"])}
     lines = []
     for line in re.sub(r"```.*?```|`[^`\n]*`", "", page, flags=re.DOTALL).splitlines():
         for text in _INTERVAL.findall(line):
+            if _is_stored_for_another_cpu(text, line):
+                continue
             if not any(_is_exported(estimate, exported) for estimate in formatted.get(text.replace(" to ", ", "), ())):
                 lines.append(f"{text} in: {line}")
     return lines

@@ -86,6 +86,12 @@ def communication_answer(records: RecordSet, time: Comparison, share: Comparison
     return answer_sentence(text, shares, lambda part: inline(*share_cells(part)[:2]))
 
 
+def _row_with_real_steps(documents: Documents, records: RecordSet) -> tuple[str, ...]:
+    reported = next(row["speedup"] for row in documents.rows("D4.scaling") if row["workers"] == 2)
+    measured = [inline_cell(Timing(records, "as_is").speedup(cell)) for cell in ("torch-ray-2", "mpi-2")]
+    return ("distributed PPO, real steps", "2", tenths(reported), *measured)
+
+
 def speeds(experiments: Experiments, documents: Documents, records: RecordSet, name: str) -> Answered:
     """The speed table or the scaling table. All rows of a table have the same kind of steps, so that they compare."""
     parameters, theirs = experiments["D4.programs"].parameters, documents.rows(f"D4.{name}")
@@ -125,7 +131,8 @@ def speeds(experiments: Experiments, documents: Documents, records: RecordSet, n
         return replace(answered, finding=finding, limit=limit, drawing="speedup", omits=("steps/s",))
     limit = f"{sentences.real_steps_sentence(timing)} {sentences.speedup_limit(timing, theirs[-1]['workers'])}".strip()
     notes = (_PROGRAMS,) if "speedup, PyTorch" in table.columns else ()
-    return replace(answered, finding=finding, limit=limit, notes=notes)
+    real_steps = _row_with_real_steps(documents, records)
+    return replace(answered, finding=finding, limit=limit, notes=notes, with_real_steps=real_steps)
 
 
 def fit_table(experiments: Experiments, documents: Documents, records: RecordSet) -> Table:
