@@ -38,7 +38,7 @@ _TITLES = {
     "communication": "Communication: milliseconds in each training iteration, with 8 workers",
 }
 _ROWS_ONLY_IN_THE_REPORT = {"speedup": "single-process PPO", "communication": "together"}
-_SHORT_HEADINGS = {"serial seconds": "serial, s", "time spent collecting": "collecting"}
+_SHORT_HEADINGS = {"serial seconds": "serial, s", "time spent collecting": "collecting and evaluating"}
 _SOURCE_LINK = re.compile(r"^\| \[([\w-]+)\]\(\.\./(\S+)\)", re.MULTILINE)
 _SEED_ROWS = ("serial", "all-reduce", "Stable-Baselines3")
 
@@ -122,7 +122,8 @@ def seeds_table(stored: Path) -> Table:
     declared = built_in_table(SEEDS_STUDY, f"{SEEDS_STUDY}.steps")
     table = _without_intervals(filled_table(declared, load_records(stored / "records")))
     columns = ("environments", "reported", "prl, mean", "prl, median", "seeds that got there")
-    return replace(table, title=_TITLES["convergence"], columns=columns)
+    # The mean depends on the step budget, with which a seed that misses the target is counted.
+    return replace(table, title=_TITLES["convergence"], columns=columns).without("prl, mean")
 
 
 def document_table(table: Table) -> Table:
@@ -141,11 +142,11 @@ def timed_table(answered: Answered, run: Material) -> Table:
     table = document_table(answered.table)
     if answered.regime != "wait" or table.id not in _TITLES:
         return table
-    conditions = f"In our runs, workers share {run.records.usable_cores} cores and steps sleep"
+    conditions = f"Our workers share {run.records.usable_cores} cores, and our steps sleep"
     if not answered.with_real_steps:
         return replace(table, title=f"{table.title}. {conditions}")
     real_steps = Row(tuple(map(_bare, answered.with_real_steps)))
-    return replace(table, title=f"{table.title}. {conditions}, except in the last row", rows=(*table.rows, real_steps))
+    return replace(table, title=f"{table.title}. {conditions} except in the last row", rows=(*table.rows, real_steps))
 
 
 def libraries_table(samples: Path) -> Table:

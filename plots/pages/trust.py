@@ -18,6 +18,7 @@ from plots.verdicts.material import Material
 
 STORED_VERDICTS = STORED / "verdicts_by_cpu.csv"
 _COLUMNS = ("claim", "cpu", "cores", "commit", "verdict", "measurement")
+_CHANGED = "We changed those criteria after we had seen data. Changes that only added runs are not counted."
 _OTHER_CPUS = "Those runs were judged by the same criteria, but their commits, and perhaps their seeds, differ too."
 
 
@@ -54,7 +55,7 @@ def _criterion_blocks(material: Material, amendments: Amendments) -> list[Block]
     blocks: list[Block] = []
     if named:
         finding = f"An earlier criterion or setting did not give {len(named)} of the {len(confirmed)} confirmations:"
-        blocks.append(Paragraph(f"**{finding}** {', '.join(named)}. We changed it after we had seen data."))
+        blocks.append(Paragraph(f"**{finding}** {', '.join(named)}. {_CHANGED}"))
     if doubts := tuple(f"{name} {doubt}" for name, doubt in trust["least"].items() if name in confirmed):
         blocks += [Paragraph("These confirmations deserve the least trust:"), Bullets(doubts)]
     return [*blocks, Paragraph(Link("The amendments list every earlier criterion, and why it changed.", "amendments"))]
