@@ -24,6 +24,7 @@ from experiments.planning.task import Task
 from plots import difference
 from plots.pages.answers import decidable_claims, stated_claims, tally_text
 from plots.pages.claim_sentences import measurement_sentence
+from plots.pages.front_page import timed_table
 from plots.pages.grid import grid_of
 from plots.pages.grid_answer import _rankings
 from plots.pages.headline import THREE_TABLES, answered_tables, headline_tables
@@ -116,6 +117,14 @@ def test_the_table_of_sleeping_steps_also_gives_the_speedup_with_real_ones(refer
     speedups = {estimate.id: estimate for estimate in reference.estimates}
     for name in ("ppo.speedup:as_is.mpi-2/as_is.serial", "ppo.speedup:as_is.torch-ray-2/as_is.torch-single"):
         assert inline_cell(speedups[name]) in answered_tables(reference)[0].limit
+
+
+def test_the_readmes_titles_say_that_steps_sleep_and_its_last_row_has_the_real_ones(reference):
+    speedup, convergence, _, communication, _ = (timed_table(table, reference) for table in answered_tables(reference))
+    assert ["sleep" in table.title for table in (speedup, convergence, communication)] == [True, False, True]
+    (native,) = (one for one in reference.estimates if one.id == "ppo.speedup:as_is.mpi-2/as_is.serial")
+    last_row = dict(zip(speedup.columns, speedup.rows[-1].cells, strict=True))
+    assert float(last_row["prl"]) == pytest.approx(native.value, abs=0.005)
 
 
 def test_the_saving_of_steps_pairs_the_runs_of_each_seed(reference):

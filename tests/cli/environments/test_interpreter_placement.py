@@ -34,6 +34,15 @@ class Placed(gymnasium.Env):
         own = os.sched_getaffinity(0)
         reward = 0 if len(own) > 1 else 1 if own == os.sched_getaffinity(os.getppid()) else -1000
         return self.observation_space.low, reward, True, False, {}
+
+
+class CountsReads(Placed):
+    '''Its reward is the number of read calls that the run has made.'''
+
+    def step(self, action):
+        with open(f"/proc/{os.getppid()}/io") as file:
+            counts = dict(line.split(": ") for line in file)
+        return self.observation_space.low, int(counts["syscr"]), True, False, {}
 """
 
 
@@ -42,9 +51,9 @@ def default_cores(monkeypatch):
     monkeypatch.delenv("PRL_CORES")
 
 
-def rewards_of(folder, *words, sleep, episodes):
+def rewards_of(folder, *words, sleep, episodes, name="Placed"):
     (folder / "placed.py").write_text(ENVIRONMENT)
-    options = f"--env py:placed.py:Placed --env-arg sleep={sleep} --rounds 1 --envs 1 --steps-per-round 64"
+    options = f"--env py:placed.py:{name} --env-arg sleep={sleep} --rounds 1 --envs 1 --steps-per-round 64"
     record = train(folder, *options.split(), *words, "--final-episodes", str(episodes))
     return set(record["final_evaluation"]["returns"])
 
@@ -65,3 +74,14 @@ def test_an_interpreter_with_a_child_process_keeps_all_cpus(tmp_path):
 def test_nothing_is_pinned_on_request(tmp_path, monkeypatch, policy):
     monkeypatch.setenv("PRL_CORES", policy)
     assert rewards_of(tmp_path, sleep=0, episodes=2000) == {0}
+
+
+@pytest.mark.skipif(not os.path.exists("/proc/self/io"), reason="the kernel counts no read calls")
+def test_a_run_on_one_cpu_reads_no_file_for_each_request(tmp_path):
+    cpus = os.sched_getaffinity(0)
+    os.sched_setaffinity(0, {min(cpus)})
+    try:
+        counts = rewards_of(tmp_path, sleep=0, episodes=2000, name="CountsReads")
+    finally:
+        os.sched_setaffinity(0, cpus)
+    assert 0 < len(counts) < 25
