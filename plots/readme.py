@@ -39,7 +39,7 @@ _STOPWATCH = ROOT / "results/reference/stopwatch"
 _ARCHITECTURES = ROOT / "results/reference/architectures"
 _ZOO = ROOT / "results/reference/zoo"
 BENCH_SAMPLES = REFERENCE.with_name("bench-amd-epyc-avx2-2-cores")
-COMPARE_SAMPLES = REFERENCE.with_name("compare-intel-xeon-avx-512-2-cores")
+COMPARE_SAMPLES = REFERENCE.with_name("compare-amd-epyc-avx2-2-cores")
 _ADVICE = BENCH_SAMPLES / "advice-example.json"
 _PARTS_PAGE = "docs/benchmark-results.md"
 

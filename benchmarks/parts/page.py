@@ -148,6 +148,7 @@ def break_even(speedups: Mapping[float, Estimate]) -> float | None:
 def _step_costs(samples: Samples) -> list[Block]:
     curves = {}
     clauses = []
+    always = []
     for mode, label in rows.PARALLEL_MODES.items():
         names = {cost: rows.costly_round(mode, cost) for cost in rows.STEP_MICROSECONDS}
         own = _measured({cost: samples.speedup_in_turns(name) for cost, name in names.items()})
@@ -158,13 +159,15 @@ def _step_costs(samples: Samples) -> list[Block]:
         if cost is None:
             clauses.append(f"nowhere with {label}")
         elif cost == min(own):
-            clauses.append(f"before the smallest cost with {label}")
+            always.append(label)
         else:
             clauses.append(f"at about {number(cost, 2)} µs with {label}")
     if not curves:
         raise NotMeasuredError
-    answer = f"As the added cost of a step grows, the speedup passes 1 {_listed(clauses)}."
-    answer += " Workers also divide the policy's inference, so they can gain without any added cost."
+    answer = f"With {_listed(always)}, the median speedup is above 1 at every added cost. " if always else ""
+    if clauses:
+        answer += f"As the added cost of a step grows, the speedup passes 1 {_listed(clauses)}. "
+    answer += "Workers also divide the policy's inference, so they can gain without any added cost."
     answer += " Costs under about 1 µs are approximate, because the added delay computes in whole blocks."
     return [Paragraph(answer), figures.step_cost_figure(curves)]
 
