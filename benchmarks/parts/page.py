@@ -47,7 +47,9 @@ def _where_no_lead(library: str, leads: Mapping[str, Estimate], than: str = "") 
     wins = [work for work, lead in leads.items() if lead.high < 1]
     undecided = [work for work, lead in leads.items() if work not in wins and not lead.low > 1]
     text = f" {library} is faster{than} for {_listed(wins)}." if wins else ""
-    if len(undecided) == len(leads):
+    if than and undecided:
+        text += f" For {_listed(undecided)}, the interval does not show whether {library} is faster{than}."
+    elif len(undecided) == len(leads):
         text += f" The intervals show no lead over {library} anywhere."
     elif undecided:
         text += f" The intervals show no lead over {library} for {_listed(undecided)}."
@@ -330,7 +332,8 @@ def page(samples: Samples) -> list[Block]:
         f"These figures were measured at commit {context['commit']} on {context['usable_cores']} cores of "
         f"{context['cpu']}. `make bench FILTER={rows.FILTER}` measures them on your machine. Rows that are compared "
         f"took turns, or followed each other within seconds. Brackets and bands hold 95 % intervals over up to "
-        f"{samples.launches} launches."
+        f"{samples.launches} launches. An interval can be lopsided if a virtual machine's cores lay far apart in some "
+        "of them. It is marked 'rough' if it rests on few independent launches."
     )
     if "steal" in context:
         origin += f" Other processes took {100 * context['other_load']:.0f} % of the cores,"
