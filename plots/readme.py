@@ -82,7 +82,8 @@ def front_page_parts() -> dict[str, str]:
     return {
         "text: quick": f"```text\n{front_page.quick_output(quick.REFERENCE)}\n```\n",
         "text: saving": part_text(Paragraph(front_page.study_findings(REFERENCE.with_name(SEEDS_STUDY)))),
-        "short: seeds": part_text(front_page.seeds_table(REFERENCE.with_name(SEEDS_STUDY))),
+        # The README omits the mean, which counts a seed that misses the target with its whole step budget.
+        "short: seeds": part_text(front_page.seeds_table(REFERENCE.with_name(SEEDS_STUDY)).without("prl, mean")),
         "short: stopwatch": part_text(whole_runs.table(headline), whole_runs.command(headline)),
         "short: libraries": part_text(front_page.libraries_table(COMPARE_SAMPLES)),
     }

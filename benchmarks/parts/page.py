@@ -169,7 +169,7 @@ def _step_costs(samples: Samples) -> list[Block]:
     answer = f"With {_listed(always)}, the median speedup is above 1 at every added cost. " if always else ""
     if clauses:
         answer += f"As the added cost of a step grows, the speedup passes 1 {_listed(clauses)}. "
-    answer += "Workers also divide the policy's inference, so they can gain without any added cost."
+    answer += "Workers divide the policy's inference as well as the added cost."
     answer += " Costs under about 1 µs are approximate, because the added delay computes in whole blocks."
     return [Paragraph(answer), figures.step_cost_figure(curves)]
 
@@ -184,8 +184,8 @@ def _team(samples: Samples) -> list[Block]:
     answer += " A rollout has 16 environments of CartPole-v1, and an update has a minibatch of 64, all in float32."
     if _does_whole_job(samples):
         answer += " The calling thread writes the weights before each rollout, and then reads its steps."
-    answer += " The serial rollout steps two batches of 8. An update's norm and Adam stay on one thread here, whereas"
-    answer += " a training divides them too."
+    answer += " The serial rollout steps two batches of 8 environments. One thread computes an update's gradient norm"
+    answer += " and Adam step here, whereas a training divides those too."
     lines = []
     for work, label in rows.TEAM_WORK.items():
         gains = [_ratio(samples.speedup(f"{work}/{threads}", f"{work}/serial")) for threads in ("prl", "onetbb")]
@@ -208,9 +208,9 @@ def _kernels(samples: Samples) -> list[Block]:
         answer += f", on a core whose peak is {number(peak.value / 1e9)} GFLOP/s"
     method = (
         "Both sides compute in float32 on one thread. The updates have minibatches of 64, and both use prl's loss and "
-        "Adam. Only the network's passes differ, and autograd's include copying their results. The products omit the "
-        "gradient of a layer's input. A product is repeated on the same operands, so its data stays in the core's "
-        "cache if it fits there."
+        "Adam. Only the forward and backward passes differ, and autograd's time includes copying their results out. "
+        "The products omit the gradient of a layer's input. A product is repeated on the same operands, so its data "
+        "stays in the core's cache if it fits there."
     )
     return [Paragraph(f"{answer}."), figures.products_figure(samples), Paragraph(method)]
 

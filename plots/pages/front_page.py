@@ -122,8 +122,7 @@ def seeds_table(stored: Path) -> Table:
     declared = built_in_table(SEEDS_STUDY, f"{SEEDS_STUDY}.steps")
     table = _without_intervals(filled_table(declared, load_records(stored / "records")))
     columns = ("environments", "reported", "prl, mean", "prl, median", "seeds that got there")
-    # The mean depends on the step budget, with which a seed that misses the target is counted.
-    return replace(table, title=_TITLES["convergence"], columns=columns).without("prl, mean")
+    return replace(table, title=_TITLES["convergence"], columns=columns)
 
 
 def document_table(table: Table) -> Table:

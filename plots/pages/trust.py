@@ -28,14 +28,14 @@ def cpu_table(material: Material) -> Table:
     run = (literal(plan["machine"]["cpu"]), str(material.records.usable_cores), literal(plan["build"]["commit"]))
     rows = []
     for claim in stated_claims(material.claims):
-        if claim.id in material.tested and claim.verdict.kind is not Kind.NOT_RUN:
+        if claim.id in material.tested:
             sentences = [measurement_sentence(claim.id, row) for row in deciding_evidence(claim)]
             rows.append(Row((claim.id, *run, claim.verdict.kind.value, " ".join(sentences))))
     return Table("verdicts_by_cpu", "The verdicts of this run, with its CPU", _COLUMNS, tuple(rows))
 
 
 def other_verdicts(material: Material) -> dict[str, list[Row]]:
-    """By claim, this run's row and then those of the stored CPUs on which the verdict was another."""
+    """Maps each claim that got another verdict on a stored CPU to its rows: this run's, and then those CPUs'."""
     lines = STORED_VERDICTS.read_text(encoding="utf-8").splitlines() if STORED_VERDICTS.is_file() else []
     stored = [Row(tuple(literal(line[column]) for column in _COLUMNS)) for line in csv.DictReader(lines)]
     found = {}
