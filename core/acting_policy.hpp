@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 
 #include "core/evaluation_plan.hpp"
@@ -19,7 +20,11 @@ struct ObservationBatch {
   std::span<const std::uint32_t> environments;  // each row's environment index in the run
   std::uint64_t step = 0;                       // with that index, the step selects the random numbers
   int step_of_segment = 0;
+  // How far the whole run is, in steps of each environment, where asynchronous workers' own counts drift apart.
+  std::optional<std::uint64_t> step_of_run = {};
 
+  // The step that exploration schedules follow.
+  std::uint64_t scheduled_step() const { return step_of_run.value_or(step); }
   int rows() const { return static_cast<int>(environments.size()); }
 };
 

@@ -38,6 +38,10 @@ class Actor {
 
   // New episodes everywhere, and random numbers from those of that step of the run on.
   virtual void start_anew(std::uint64_t step) = 0;
+
+  // Says that all workers together have begun that many rounds' rollouts since the run started or was resumed. The
+  // next rollout explores as the schedule has it for that round. Without this call, an actor counts its own steps.
+  virtual void pass_to_round(std::uint64_t /*round*/) {}
 };
 
 // A worker that only steps environments, for inference at the learner: actions in, outcomes out, a call a vector step.

@@ -20,6 +20,7 @@
 #include "core/numerics/relaxed_floats.hpp"
 #include "core/rollouts/segment.hpp"
 #include "core/run_state.hpp"
+#include "core/statistics_pool.hpp"
 
 namespace prl {
 
@@ -56,6 +57,8 @@ struct LearnerPlan {
   bool own_statistics = false;
   // Whether all rollouts are known to come from the learner's present parameters, so that there is no lag to correct.
   bool on_policy = false;
+  // Where asynchronous learners share their normalisation statistics, which needs `own_statistics`. It must outlive them.
+  StatisticsPool* statistics_pool = nullptr;
 
   // Of the environments that `shard` owns, where shards divide environments.
   int first_environment(int shard) const {

@@ -13,6 +13,9 @@
 namespace prl {
 namespace {
 
+// In a gradient 0 means no change, so a statistic of 0 is sent as the smallest normal number.
+constexpr float kAttachedZero = std::numeric_limits<float>::min();
+
 class NormalisingLearner final : public ForwardingLearner {
  public:
   NormalisingLearner(std::unique_ptr<Learner> learner, const NetworkLayout& layout, const LearnerPlan& plan,
@@ -36,7 +39,11 @@ class NormalisingLearner final : public ForwardingLearner {
   void ingest(const SegmentView& segment) override {
     if (!measured_) measure(segment);
     measured_ = false;
-    moments_.merge();
+    if (plan_.statistics_pool != nullptr) {
+      moments_.merge_into(*plan_.statistics_pool);
+    } else {
+      moments_.merge();
+    }
     ahead_of_parameters_ = true;
     updates_ = 0;
     if (raw_rewards_.empty()) return inner().ingest(segment);
@@ -71,12 +78,11 @@ class NormalisingLearner final : public ForwardingLearner {
     }
   }
 
-  // In a gradient 0 means no change, so a statistic of 0 is sent as the smallest normal number.
   void attach_buffers() override {
     attached_ = is_last_update();
     if (!attached_) return;
     std::replace_copy(moments_.values().begin(), moments_.values().end(), gradient(0).data() + buffers_.offset, 0.0F,
-                      std::numeric_limits<float>::min());
+                      kAttachedZero);
   }
 
   void finish_update() override {
@@ -84,6 +90,14 @@ class NormalisingLearner final : public ForwardingLearner {
     if (is_last_update() && !plan_.own_statistics) ahead_of_parameters_ = false;
     ++updates_;
     inner().finish_update();
+  }
+
+  // A server or a neighbour has mixed the statistics in the parameters with older ones, or even with the initial ones.
+  void take_agreed() override {
+    if (plan_.statistics_pool != nullptr && updates_ > 0) {
+      std::ranges::copy(moments_.values(), parameters().data() + buffers_.offset);
+    }
+    inner().take_agreed();
   }
 
   void add_state(RunState& state) override {
@@ -105,7 +119,7 @@ class NormalisingLearner final : public ForwardingLearner {
   // A parameter server's learner sees no segments, so it takes the statistics that workers attach to gradients.
   void take_attached(ParameterRange range, std::span<const float> gradient) {
     for (std::size_t i = range.begin; i < range.end; ++i) {
-      if (gradient[i] != 0.0F) parameters()[i] = gradient[i];
+      if (gradient[i] != 0.0F) parameters()[i] = gradient[i] == kAttachedZero ? 0.0F : gradient[i];
     }
   }
 

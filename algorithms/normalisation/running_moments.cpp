@@ -74,4 +74,16 @@ void RunningMoments::merge() {
   }
 }
 
+void RunningMoments::merge_into(StatisticsPool& pool) {
+  // The sums become the batch's own means and variances in place. A batch is empty if every step was a reset.
+  const double count = std::max(1.0, sums_[0]);
+  for (std::size_t mean = 1; mean <= features_; ++mean) {
+    const std::size_t variance = mean + features_;
+    const double shift = sums_[mean] / count;
+    sums_[mean] = static_cast<double>(values_[mean]) + shift;
+    sums_[variance] = std::max(0.0, sums_[variance] / count - shift * shift);
+  }
+  pool.add(sums_, values_);
+}
+
 }  // namespace prl

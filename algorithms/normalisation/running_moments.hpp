@@ -17,6 +17,7 @@
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/policies/network_layout.hpp"
 #include "core/rollouts/segment.hpp"
+#include "core/statistics_pool.hpp"
 
 namespace prl {
 
@@ -35,6 +36,8 @@ class RunningMoments {
   std::span<double> measure(const SegmentView& segment, int shards);
   // Folds the sums of the last measure() into values().
   void merge();
+  // Adds them to the pool instead, and takes the pool's statistics as values().
+  void merge_into(StatisticsPool& pool);
 
  private:
   void add_trajectory(const TrajectoryView& trajectory, int steps, double& discounted_return, double* sums) const;

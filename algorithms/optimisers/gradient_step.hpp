@@ -43,14 +43,15 @@ class RoundCount {
   // Counts one more. Returns how many there are.
   long finish() {
     if (shared_ == nullptr) return ++own_;
-    return static_cast<long>(shared_->rounds->fetch_add(1, std::memory_order_relaxed)) + 1;
+    const auto of_all = static_cast<long>(shared_->rounds->fetch_add(1, std::memory_order_relaxed)) + 1;
+    return shared_->repeatable_rounds ? ++own_ : of_all;
   }
 
   // As Learner::pass_to_round() wants it; learners that step the same parameters have counted already. Returns how many
   // there are.
   long pass_to(long finished) {
-    if (shared_ != nullptr) return static_cast<long>(shared_->rounds->load(std::memory_order_relaxed));
-    return own_ = finished;
+    if (shared_ == nullptr || shared_->repeatable_rounds) return own_ = finished;
+    return static_cast<long>(shared_->rounds->load(std::memory_order_relaxed));
   }
 
   void add_state(RunState& state) { state.add_value("rounds finished", own_); }

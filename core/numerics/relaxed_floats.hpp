@@ -66,6 +66,8 @@ struct SharedParameters {
   std::array<RelaxedFloats, kAverages> averages;  // 0 at the start
   std::atomic<std::uint64_t>* updates = nullptr;  // finished by all that share the averages
   std::atomic<std::uint64_t>* rounds = nullptr;   // finished by all learners
+  // Whether learners anneal by the round that they were passed to, because `rounds` depends on their timing.
+  bool repeatable_rounds = false;
 };
 
 }  // namespace prl

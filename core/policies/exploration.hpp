@@ -6,8 +6,8 @@
 //
 // Source: Mnih et al., "Human-level control through deep reinforcement learning" (Nature 518, 2015), table 1 (annealed
 // linearly); Horgan et al., "Distributed prioritized experience replay" (ICLR 2018), section 4.1. Deviation: none. Both
-// depend on the environment and its step alone, so every collection mode has the same. An actor in the place of one that died
-// begins the schedule anew, like its episodes.
+// depend on the environment and its step alone, so every collection mode has the same. Asynchronous workers are told
+// the run's step before each rollout (Actor::pass_to_round).
 #pragma once
 
 #include <algorithm>

@@ -80,7 +80,7 @@ void MlpPolicy::act(const float* parameters, const ObservationBatch& batch, cons
   for (int i = 0; i < batch.rows(); ++i) {
     const std::uint32_t environment = batch.environments[static_cast<std::size_t>(i)];
     Rng rng(seed_, RandomPurpose::kAction, environment, batch.step);
-    const float epsilon = epsilon_of(exploration_, static_cast<int>(environment), batch.step);
+    const float epsilon = epsilon_of(exploration_, static_cast<int>(environment), batch.scheduled_step());
     const int action = epsilon_greedy(head(i), count, epsilon, rng, out.log_probs[i]);
     out.actions[i] = static_cast<float>(action);
     if (out.chosen_values == nullptr) continue;

@@ -46,8 +46,7 @@ void SquashedPolicy::squash(int rows, float* actions) const {
 void SquashedPolicy::act(const float* parameters, const ObservationBatch& batch, const Decisions& out) {
   std::fill_n(out.log_probs, batch.rows(), 0.0F);
   std::fill_n(out.values, batch.rows(), 0.0F);
-  // An actor that replaces a dead one starts at a very high step count, so it does not explore uniformly again.
-  if (static_cast<double>(batch.step) * exploration_.environments < exploration_.random_steps) {
+  if (static_cast<double>(batch.scheduled_step()) * exploration_.environments < exploration_.random_steps) {
     float* action = out.actions;
     for (const std::uint32_t environment : batch.environments) {
       Rng rng(seed_, RandomPurpose::kAction, environment, batch.step);

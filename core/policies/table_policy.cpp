@@ -56,7 +56,7 @@ void TablePolicy::act(const float* parameters, const ObservationBatch& batch, co
   for (int i = 0; i < batch.rows(); ++i) {
     const std::uint32_t environment = batch.environments[static_cast<std::size_t>(i)];
     Rng rng(seed_, RandomPurpose::kAction, environment, batch.step);
-    const float epsilon = epsilon_of(exploration_, static_cast<int>(environment), batch.step);
+    const float epsilon = epsilon_of(exploration_, static_cast<int>(environment), batch.scheduled_step());
     const TableRow row = row_of(parameters, batch.observations, i);
     const int action = row.sample(epsilon, rng);
     out.actions[i] = static_cast<float>(action);

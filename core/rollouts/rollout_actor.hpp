@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <stdexcept>
 #include <utility>
 
@@ -60,6 +61,10 @@ class BasicRolloutActor final : public Actor {
   bool collect(const float* parameters, const SegmentView& out, const std::atomic<bool>& stop) override {
     RolloutClock clock(cost_.charged());
     const int steps = out.layout().steps;
+    if (round_) {
+      const std::uint64_t resumed_at = setting_.states != nullptr ? setting_.states->steps : 0;
+      recorder_.schedule_from(resumed_at + *round_ * static_cast<std::uint64_t>(steps));
+    }
     if constexpr (requires { &Source::Environments::act_inside; }) {
       // An early cut must be able to end the rollout after any step.
       if (!std::exchange(began_, true) && cut_ == nullptr)
@@ -105,6 +110,7 @@ class BasicRolloutActor final : public Actor {
   }
 
   void cut_early(const EarlyCut& cut) override { cut_ = &cut; }
+  void pass_to_round(std::uint64_t round) override { round_ = round; }
   void charge_step_cost(bool charge) override { cost_.charge(charge); }
 
   void start_anew(std::uint64_t step) override {
@@ -135,6 +141,7 @@ class BasicRolloutActor final : public Actor {
   CostPayer cost_;
   const EarlyCut* cut_ = nullptr;  // none: rounds are whole
   bool began_ = false;
+  std::optional<std::uint64_t> round_;
 };
 
 // Steps environments for a learner that chooses the actions.

@@ -75,8 +75,9 @@ const float* RolloutRecorder::act(const float* parameters, const float* observat
     }
     policy_->use_states(states_.data(), states_.data());
   }
-  policy_->act(parameters, {observations, numbers_.span(), step_, t},
-               {actions_.data(), log_probs_.data(), values_.data(), chosen_values});
+  ObservationBatch batch{observations, numbers_.span(), step_, t};
+  if (scheduled_from_) batch.step_of_run = *scheduled_from_ + static_cast<std::uint64_t>(t);
+  policy_->act(parameters, batch, {actions_.data(), log_probs_.data(), values_.data(), chosen_values});
   for (int i = 0; i < count_; ++i) {
     const TrajectoryView trajectory = out.trajectory(i);
     const float* action = actions_.data() + i * action_size;

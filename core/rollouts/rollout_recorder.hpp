@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "core/environment_states.hpp"
 #include "core/numerics/aligned_buffer.hpp"
@@ -38,6 +39,8 @@ class RolloutRecorder {
 
   // From now on random numbers are those of that step of the run.
   void continue_at(std::uint64_t step) { step_ = step; }
+  // The exploration schedule takes the next segment to begin at that step of the run.
+  void schedule_from(std::uint64_t step) { scheduled_from_ = step; }
   // A recurrent policy's state of environment i, [state_size], from which it goes on; with null, of a new episode.
   void set_state(int i, const float* state);
   // Those that a run had kept, if it had.
@@ -55,6 +58,7 @@ class RolloutRecorder {
   NetworkLayout layout_;
   int count_;
   std::uint64_t step_ = 0;
+  std::optional<std::uint64_t> scheduled_from_;
   AlignedBuffer<std::uint32_t> numbers_;  // of the environments in the run
   std::unique_ptr<ActingPolicy> policy_;
   AlignedBuffer<float> chosen_values_;

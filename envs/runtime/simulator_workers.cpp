@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -109,6 +110,7 @@ class SimulatorActor final : public Actor {
   }
 
   void charge_step_cost(bool charge) override { charge_ = charge; }
+  void pass_to_round(std::uint64_t round) override { round_ = round; }
 
   void start_anew(std::uint64_t step) override {
     step_ = step;
@@ -135,6 +137,7 @@ class SimulatorActor final : public Actor {
         if (crashes > 0) replace(out);
         simulator_->lend_interpreter();
         actor_->charge_step_cost(charge_);
+        if (round_) actor_->pass_to_round(*round_);
         const bool complete = actor_->collect(parameters, out, stop);
         step_ += static_cast<std::uint64_t>(out.layout().steps);
         out.note_restarts(crashes);
@@ -160,6 +163,7 @@ class SimulatorActor final : public Actor {
   ActorSetting setting_;
   std::uint64_t step_;
   bool charge_ = true;
+  std::optional<std::uint64_t> round_;
   std::unique_ptr<Actor> actor_;
   Simulator* simulator_ = nullptr;  // the actor owns it
 };

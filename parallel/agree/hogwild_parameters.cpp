@@ -11,7 +11,8 @@ std::size_t sets_of_averages(int workers, AverageSharing averages) {
 
 }  // namespace
 
-HogwildParameters::HogwildParameters(int workers, std::size_t parameter_count, AverageSharing averages)
+HogwildParameters::HogwildParameters(int workers, std::size_t parameter_count, AverageSharing averages,
+                                     ExchangeOrder order)
     : parameter_count_(parameter_count),
       region_("parameters that workers share",
               SharedRegion::bytes_for<FloatPair>(RelaxedFloats::cells_for(parameter_count)) *
@@ -26,7 +27,7 @@ HogwildParameters::HogwildParameters(int workers, std::size_t parameter_count, A
       sets_(sets_of_averages(workers, averages)) {
   const std::span<Updates> updates = region_.carve<Updates>(sets_);
   for (std::size_t set = 0; set < sets_; ++set) {
-    SharedParameters shared{parameters_, {}, &updates[set].count, &counts_.rounds};
+    SharedParameters shared{parameters_, {}, &updates[set].count, &counts_.rounds, order == ExchangeOrder::kRoundRobin};
     for (RelaxedFloats& average : shared.averages) {
       average = RelaxedFloats(region_.carve<FloatPair>(RelaxedFloats::cells_for(parameter_count)));
     }

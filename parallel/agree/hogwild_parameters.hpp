@@ -16,6 +16,7 @@
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/numerics/relaxed_floats.hpp"
 #include "core/run_state.hpp"
+#include "parallel/transport/rotation.hpp"
 #include "parallel/transport/shared_lock.hpp"
 #include "parallel/transport/shared_region.hpp"
 
@@ -35,7 +36,8 @@ struct HogwildState {
 class HogwildParameters {
  public:
   // Zeros. Throws std::runtime_error where there is no memory.
-  HogwildParameters(int workers, std::size_t parameter_count, AverageSharing averages);
+  HogwildParameters(int workers, std::size_t parameter_count, AverageSharing averages,
+                    ExchangeOrder order = ExchangeOrder::kArrival);
   HogwildParameters(const HogwildParameters&) = delete;
   HogwildParameters& operator=(const HogwildParameters&) = delete;
 

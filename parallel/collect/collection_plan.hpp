@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "core/rollouts/segment.hpp"
+#include "parallel/transport/rotation.hpp"
 
 namespace prl {
 
@@ -26,6 +27,7 @@ struct CollectionPlan {
   Broadcast broadcast = Broadcast::kToRanks;
   bool slow_start = false;  // making an actor takes long, so threads make theirs at the same time
   std::optional<int> max_lag = {};  // asynchronous actors wait to stay within it (parallel/schedule/lag_gate.hpp)
+  ExchangeOrder order = ExchangeOrder::kArrival;  // in which the learner takes asynchronous actors' rollouts
 
   std::size_t segment_bytes() const { return static_cast<std::size_t>(environments) * layout.block_bytes(); }
   std::size_t parameter_bytes() const { return parameter_count * sizeof(float); }

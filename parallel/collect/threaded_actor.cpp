@@ -83,6 +83,10 @@ void ThreadedActor::start_anew(std::uint64_t step) {
   for (Part& part : parts_) part.actor->start_anew(step);
 }
 
+void ThreadedActor::pass_to_round(std::uint64_t round) {
+  for (Part& part : parts_) part.actor->pass_to_round(round);
+}
+
 ActorFactory with_threads(ActorFactory make_actor, int threads, int workers) {
   if (threads == 1) return make_actor;
   return [make_actor = std::move(make_actor), threads, workers](int first, int count) -> std::unique_ptr<Actor> {

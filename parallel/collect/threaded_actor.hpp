@@ -28,6 +28,7 @@ class ThreadedActor final : public Actor {
   void cut_early(const EarlyCut& cut) override;
   void charge_step_cost(bool charge) override;
   void start_anew(std::uint64_t step) override;
+  void pass_to_round(std::uint64_t round) override;
 
  private:
   // On a cache line of its own: threads write theirs at the same time.

@@ -32,20 +32,36 @@ ArrivalAccount::ArrivalAccount(const CollectionPlan& plan, TrajectoryQueues& que
                                std::function<void()> wake)
     : ArrivalAccount(plan) {
   if (plan.max_lag) gate_ = std::make_unique<LagGate>(*plan.max_lag, queues, versions, std::move(wake));
+  if (plan.order == ExchangeOrder::kRoundRobin) rotation_ = std::make_unique<Rotation>(plan.workers);
 }
 
 void ArrivalAccount::release(TrajectoryQueues& queues, const TrajectoryQueues::Taken& taken) {
   if (gate_) return gate_->release(taken);
-  queues.release(taken);
+  queues.release(taken, version_at_take_);
+}
+
+TrajectoryQueues::Taken ArrivalAccount::take_in_turn(TrajectoryQueues& queues, const Waiter& waiter) {
+  while (true) {
+    const int actor = rotation_->whose_turn();
+    queues.await_change([&] { return !queues.is_empty(actor) || queues.is_closed(actor); }, waiter);
+    rotation_->pass_turn(actor);
+    if (!queues.is_empty(actor)) return queues.oldest_of(actor);
+    // The actor is gone for good. If all are, the watch ends the run.
+    if (waiter.watch) waiter.watch();
+  }
 }
 
 void ArrivalAccount::take(TrajectoryQueues& queues, const Waiter& waiter, bool charged,
                           SegmentSource::Arrival& arrival) {
   const double start_seconds = monotonic_seconds();
-  const auto take_next = [&] { return gate_ ? gate_->take(waiter) : queues.take(waiter); };
+  const auto take_next = [&] {
+    if (rotation_) return take_in_turn(queues, waiter);
+    return gate_ ? gate_->take(waiter) : queues.take(waiter);
+  };
   arrival.taken = take_next();
   while (arrival.taken.note.charged != charged) {
     dropped_[static_cast<std::size_t>(arrival.taken.actor)] = 1;
+    arrival.taken.dropped = true;
     release(queues, arrival.taken);
     arrival.taken = take_next();
   }
@@ -57,7 +73,8 @@ void ArrivalAccount::count(std::uint64_t published, SegmentSource::Arrival& arri
   const auto actor = static_cast<std::size_t>(arrival.taken.actor);
   const EnvironmentRange range = environments_of(arrival.taken.actor, plan_.workers, plan_.environments);
   arrival.trajectories = SegmentView(plan_.layout, arrival.taken.bytes.data(), range.first, range.count);
-  arrival.lag = static_cast<long>(published - 1 - note.version);
+  version_at_take_ = published - 1;
+  arrival.lag = static_cast<long>(version_at_take_ - note.version);
   arrival.after_loss = std::exchange(dropped_[actor], 0) != 0;
   ledger_.add_message(Purpose::kTrajectories, arrival.trajectories.size_bytes());
   ledger_.add_transfer(Purpose::kTrajectories, note.sending_seconds);

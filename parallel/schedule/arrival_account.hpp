@@ -1,5 +1,9 @@
 // The learner's account of segments that arrive in its queues: which of them count, how far behind their parameters are,
 // and what crossed for them. The same wherever the actors are.
+//
+// In round-robin order the learner takes the actors' rollouts in turn. An actor refills a slot with the version that was
+// current when the learner took that slot, so it collects while the learner learns. With W actors and queues of D
+// slots, the policy lag grows to W D and stays there.
 #pragma once
 
 #include <cstdint>
@@ -34,15 +38,25 @@ class ArrivalAccount {
   LagGate* lag_gate() { return gate_.get(); }
 
  private:
+  TrajectoryQueues::Taken take_in_turn(TrajectoryQueues& queues, const Waiter& waiter);
+
   CollectionPlan plan_;
   std::vector<std::uint64_t> last_version_;  // by actor, of its last segment; ~0 before
   std::vector<char> dropped_;                // by actor, whether segments were since its last arrival
   CommunicationLedger ledger_;
   std::unique_ptr<LagGate> gate_;
+  std::unique_ptr<Rotation> rotation_;
+  std::uint64_t version_at_take_ = 0;
 };
 
 // Returns the plan. Throws std::invalid_argument if its environments are not shared evenly or the depth is below 1.
 const CollectionPlan& checked_free_plan(const CollectionPlan& plan, int queue_depth);
+
+// The versions that actors in a rotation may still ask for, and the latest one. It is 0 in the order of arrival.
+inline std::size_t versions_kept(const CollectionPlan& plan, int queue_depth) {
+  if (plan.order == ExchangeOrder::kArrival) return 0;
+  return static_cast<std::size_t>(plan.workers) * static_cast<std::size_t>(queue_depth) + 1;
+}
 
 // Of one actor's segment.
 inline std::size_t free_segment_bytes(const CollectionPlan& plan) {

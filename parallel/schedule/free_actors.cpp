@@ -20,12 +20,12 @@ FreeActors::FreeActors(const CollectionPlan& plan, CompanionPlace place, int que
                        const ActorFactory& make_actor)
     : plan_(checked_free_plan(plan, queue_depth)),
       region_("parameters and trajectories",
-              ParameterVersions::bytes_for(plan.workers, plan.parameter_count) +
+              ParameterVersions::bytes_for(plan.workers, plan.parameter_count, versions_kept(plan, queue_depth)) +
                   TrajectoryQueues::bytes_for(plan.workers, queue_depth, free_segment_bytes(plan)) +
                   SharedRegion::bytes_for<Words>(1) +
                   SharedRegion::bytes_for<Account>(static_cast<std::size_t>(plan.workers))),
-      versions_(region_, plan.workers, plan.parameter_count),
-      queues_(region_, plan.workers, queue_depth, free_segment_bytes(plan)),
+      versions_(region_, plan.workers, plan.parameter_count, versions_kept(plan, queue_depth)),
+      queues_(region_, plan.workers, queue_depth, free_segment_bytes(plan), plan.order),
       words_(region_.make<Words>()),
       accounts_(region_.carve<Account>(static_cast<std::size_t>(plan.workers))),
       account_(plan, queues_, versions_),
@@ -62,6 +62,7 @@ void FreeActors::run_actor(int actor, const ActorFactory& make_actor) {
     account.begun.fetch_add(1, std::memory_order_relaxed);
     const bool charged = words_.charge.load();
     environments->charge_step_cost(charged);
+    environments->pass_to_round(queues_.begin_rollout(actor));
     const SegmentView part(plan_.layout, blocks.data(), range.first, range.count);
     const double start_seconds = monotonic_seconds();
     const bool complete = environments->collect(held.parameters, part, words_.end);
@@ -82,7 +83,7 @@ ParameterVersions::Held FreeActors::await_parameters(int actor, const Waiter& wa
   while (true) {
     words_.begin.wait([&] { return may_begin() || words_.end.load(); }, waiter);
     if (words_.end.load()) return {nullptr, 0};
-    const ParameterVersions::Held held = versions_.hold_latest(actor);
+    const ParameterVersions::Held held = versions_.hold(actor, queues_.version_due(actor));
     if (may_begin()) return held;
     release_parameters(actor);
   }

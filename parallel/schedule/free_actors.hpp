@@ -4,7 +4,7 @@
 // difference, in versions, is the lag (Espeholt et al., "IMPALA" (2018), section 3). A plan with a max_lag adds the waits
 // of lag_gate.hpp.
 //
-// The order of arrivals depends on timing, so the bits of a run do not repeat.
+// The order of arrivals depends on timing, so a run repeats only in round-robin order (arrival_account.hpp).
 //
 // An actor whose process dies is replaced (parallel/transport/nursery.hpp), and the others go on. What it had put is
 // learned from; the segment that it was at is lost and its slot is the next one's; the version that it held is let go. The
@@ -43,6 +43,7 @@ class FreeActors final : public SegmentSource {
 
   void await_start(const std::atomic<bool>& stop) override;
   void publish(std::span<const float> parameters) override;
+  void open_until(std::uint64_t segments) override { queues_.permit_all(segments); }
   bool take(const std::atomic<bool>& stop, Arrival& arrival) override;
   void release(const Arrival& arrival) override { account_.release(queues_, arrival.taken); }
   void pause(const std::atomic<bool>& stop) override;
@@ -74,7 +75,7 @@ class FreeActors final : public SegmentSource {
   };
 
   void run_actor(int actor, const ActorFactory& make_actor);
-  // The latest parameters, once segments may begin.
+  // The parameters to act with, once segments may begin.
   ParameterVersions::Held await_parameters(int actor, const Waiter& waiter);
   void release_parameters(int actor);
   Waiter learner_waiter(const std::atomic<bool>& stop);

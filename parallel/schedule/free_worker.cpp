@@ -12,6 +12,11 @@ FreeWorker::FreeWorker(int worker, Actor& actor, Learner& learner, const Segment
                        std::optional<double> solved_return)
     : worker_(worker), actor_(actor), learner_(learner), segment_(segment), episodes_(segment.count(), solved_return) {}
 
+void FreeWorker::pass_to_segment(std::uint64_t number) {
+  learner_.pass_to_round(segments_before_ + static_cast<long>(number));
+  if (workers_) actor_.pass_to_round(number / *workers_);
+}
+
 bool FreeWorker::work(const std::atomic<bool>& stop, SegmentReport& report) {
   take_role(ThreadRole::kLearner);
   const PartScope working(TimePart::kOther);
@@ -34,6 +39,7 @@ bool FreeWorker::work(const std::atomic<bool>& stop, SegmentReport& report) {
   learner_.ingest(SegmentView(segment_.layout(), segment_.bytes(), 0, segment_.count()));
   report.updates = learner_.updates_due();
   learn(report);
+  ++segments_done_;
   report.replay = learner_.replay_counts();
   report.learning_seconds = monotonic_seconds() - collected_seconds;
   return true;

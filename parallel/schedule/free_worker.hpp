@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "core/actor.hpp"
 #include "core/learner.hpp"
@@ -28,7 +29,15 @@ class FreeWorker {
   void start_after(long segments) { segments_before_ = segments; }
   // The next segment is that number, from 0, of those that all workers begin. The learner anneals by it, so that a worker
   // that has more of them than others does not run out of step size.
-  void pass_to_segment(std::uint64_t number) { learner_.pass_to_round(segments_before_ + static_cast<long>(number)); }
+  // Its actor explores by it too.
+  void pass_to_segment(std::uint64_t number);
+  // Says how many workers the run has, whose segments together make a round.
+  void work_among(int workers) { workers_ = static_cast<std::uint64_t>(workers); }
+  // From now on the worker exchanges in a rotation. It needs no place if its servers keep the order.
+  void follow_rotation(RotationPlace place = {}) { place_ = std::move(place); }
+  // The segments that this worker has learned from, and those of dead ones that it stands in for.
+  std::uint64_t segments_done() const { return segments_done_; }
+  void stand_in_after(std::uint64_t segments) { segments_done_ = segments; }
 
   // One segment. Returns false if it was given up because `stop` was set or the environment failed, before any update.
   bool work(const std::atomic<bool>& stop, SegmentReport& report);
@@ -39,6 +48,16 @@ class FreeWorker {
  protected:
   int worker() const { return worker_; }
   Learner& learner() { return learner_; }
+  bool in_rotation() const { return place_.has_value(); }
+  // These two enclose every exchange with the other workers.
+  void await_turn() const {
+    if (place_) place_->await_turn();
+  }
+  void pass_turn(bool last_of_segment = true) const {
+    if (place_) place_->pass_turn(last_of_segment);
+  }
+  // Whether the segment that is being learned from is every `period`-th.
+  bool completes_period(int period) const { return (segments_done_ + 1) % static_cast<std::uint64_t>(period) == 0; }
 
  private:
   // Before the segment: the parameters to act with.
@@ -52,6 +71,9 @@ class FreeWorker {
   SegmentView segment_;
   EpisodeReturns episodes_;
   long segments_before_ = 0;
+  std::uint64_t segments_done_ = 0;
+  std::optional<std::uint64_t> workers_;
+  std::optional<RotationPlace> place_;
 };
 
 }  // namespace prl

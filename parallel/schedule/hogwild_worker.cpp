@@ -13,17 +13,23 @@ HogwildWorker::HogwildWorker(HogwildParameters& parameters, int worker, Actor& a
                              std::optional<Waiter> lock_waiter)
     : FreeWorker(worker, actor, learner, segment, solved_return),
       parameters_(parameters),
-      lock_waiter_(std::move(lock_waiter)) {}
+      lock_waiter_(std::move(lock_waiter)),
+      pushes_at_copy_(parameters.pushes()) {}
 
-void HogwildWorker::prepare(SegmentReport& report) { pushes_at_copy_ = pull(report); }
+void HogwildWorker::prepare(SegmentReport& report) {
+  if (!in_rotation()) pushes_at_copy_ = pull(report);
+}
 
 void HogwildWorker::learn(SegmentReport& report) {
   const auto pull_again = [&](int update) {
-    if (update > 0) pull(report);
+    if (update > 0 && !in_rotation()) pull(report);
   };
   take_updates(learner(), pull_again, [&](int update) {
+    await_turn();
     const std::uint64_t pushes_before = push(report);
     if (update == 0) report.lag = static_cast<long>(pushes_before - pushes_at_copy_);
+    if (in_rotation()) pushes_at_copy_ = pull(report);
+    pass_turn(update + 1 == learner().updates_due());
   });
 }
 

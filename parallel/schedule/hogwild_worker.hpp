@@ -7,6 +7,9 @@
 // The copies between a segment's updates are left away after its last. With one worker every copy is what it has written
 // itself, and the rule's lock-step rounds come out, bit by bit.
 //
+// In a rotation, a step and the copy after it are one turn, and the last copy replaces the one before the next segment.
+// The worker must then begin with the shared parameters' values.
+//
 // Source: Mnih et al., "Asynchronous methods for deep reinforcement learning" (ICML 2016), algorithm S3 (A3C), of which
 // this is the loop; the rule is the learner's. With a lock around each copy and each step nothing is lost or mixed: the
 // server that holds parameters and optimiser, and takes gradients, of Nair et al., "Massively parallel methods for deep

@@ -14,8 +14,9 @@ PairWorker::PairWorker(PairMember<float>& pairs, int worker, Actor& actor, Learn
 
 void PairWorker::learn(SegmentReport& report) {
   take_own_updates(learner());
+  await_turn();
   const PartScope transfer(TimePart::kTransfer);
-  const bool meets = ++segments_ % segments_between_meetings_ == 0;
+  const bool meets = completes_period(segments_between_meetings_);
   if (!meets || !pairs_.has_neighbours()) {
     pairs_.publish(learner().parameters());
   } else {
@@ -25,6 +26,7 @@ void PairWorker::learn(SegmentReport& report) {
     report.pushes = 1;
     report.pulls = 1;
   }
+  pass_turn();
   switch_to(TimePart::kOther);
   if (meets) learner().take_agreed();
 }

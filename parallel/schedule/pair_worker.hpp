@@ -27,7 +27,6 @@ class PairWorker final : public FreeWorker {
 
   PairMember<float>& pairs_;
   int segments_between_meetings_;
-  long segments_ = 0;
 };
 
 }  // namespace prl

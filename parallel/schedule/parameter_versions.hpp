@@ -6,11 +6,14 @@
 // that is still the latest, and the writer looks for words that name a buffer which is not the latest. Both are
 // sequentially consistent, so one of them sees the other. A reader that dies has said all that there is to take back.
 //
+// Readers in a rotation ask for a version by its number. The buffers are then a ring of the last `kept` versions.
+//
 // Source: Michael, "Hazard pointers: safe memory reclamation for lock-free objects" (2004), with a pointer a reader.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "core/numerics/aligned_buffer.hpp"
@@ -20,10 +23,10 @@ namespace prl {
 
 class ParameterVersions {
  public:
-  static std::size_t bytes_for(int readers, std::size_t parameter_count);
+  static std::size_t bytes_for(int readers, std::size_t parameter_count, std::size_t kept = 0);
 
   // In `region`, which must outlive this. No version is published yet.
-  ParameterVersions(SharedRegion& region, int readers, std::size_t parameter_count);
+  ParameterVersions(SharedRegion& region, int readers, std::size_t parameter_count, std::size_t kept = 0);
 
   // By one writer at a time. The first version is number 0.
   void publish(std::span<const float> parameters);
@@ -38,6 +41,8 @@ class ParameterVersions {
   // The latest version, which stays until the reader, 0 <= reader < readers, releases it: it holds one at a time. There
   // must be one.
   Held hold_latest(int reader);
+  // The same with the version `number`, if one is named. It must be among the kept ones until it is released.
+  Held hold(int reader, std::optional<std::uint64_t> number);
   // Also for a reader that has died, whatever it was at.
   void release(int reader) { readers_[static_cast<std::size_t>(reader)].held.store(0); }
   // Whether any reader holds one.
@@ -51,6 +56,7 @@ class ParameterVersions {
   bool is_held(std::uint32_t buffer) const;
 
   std::size_t parameter_count_;
+  std::size_t kept_;
   std::span<Reader> readers_;
   std::span<std::uint64_t> numbers_;  // [buffers]
   std::span<float> values_;           // [buffers][stride]

@@ -12,12 +12,13 @@ PushingWorker::PushingWorker(GradientServer& server, int worker, Actor& actor, L
 
 void PushingWorker::learn(SegmentReport& report) {
   const auto pull_again = [&](int update) {
-    if (update > 0) pull(report);
+    if (update > 0 && !in_rotation()) pull(report);
   };
   take_updates(learner(), pull_again, [&](int update) {
     const long lag = push(update + 1 == learner().updates_due(), report);
     if (update == 0) report.lag = lag;
     learner().finish_update();
+    if (in_rotation()) pull(report);
   });
 }
 

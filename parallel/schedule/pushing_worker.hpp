@@ -22,7 +22,9 @@ class PushingWorker final : public FreeWorker {
                 std::optional<double> solved_return = std::nullopt);
 
  private:
-  void prepare(SegmentReport& report) override { pull(report); }
+  void prepare(SegmentReport& report) override {
+    if (!in_rotation()) pull(report);
+  }
   void learn(SegmentReport& report) override;
   void pull(SegmentReport& report);
   long push(bool segment_ends, SegmentReport& report);

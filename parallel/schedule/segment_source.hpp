@@ -1,5 +1,6 @@
 // Where a learner that waits for nobody has its segments from: actors that run freely beside it, be they threads, forked
-// processes or MPI ranks. Each acts with the latest parameters that the learner has published when it begins a segment.
+// processes or MPI ranks. Each acts with the latest parameters that the learner has published when it begins a segment,
+// unless they follow a rotation (arrival_account.hpp).
 #pragma once
 
 #include <atomic>
@@ -24,6 +25,9 @@ class SegmentSource {
 
   // Hands the parameters to segments that begin from now on. The first call starts the actors.
   virtual void publish(std::span<const float> parameters) = 0;
+
+  // Lets each actor begin no more than `segments` in all. There is no limit before the first call.
+  virtual void open_until(std::uint64_t /*segments*/) {}
 
   // An actor's segment, whose trajectories may be read until release().
   struct Arrival {

@@ -4,6 +4,8 @@
 // A worker that waits for nobody else but the limit runs freely as long as worker 0 keeps the limit ahead. Worker 0 counts
 // rounds by the reports, and pauses the others while it looks at what they share.
 //
+// In round-robin order, worker w of W has the tickets w, w + W, w + 2 W, ..., and reports are taken in the tickets' order.
+//
 // Tickets are drawn and reports written under a lock, in an order that tells what a worker was at that died in it: the one
 // in its place has the same ticket, a report that was whole counts, and the segment of one that was not is lost.
 #pragma once
@@ -18,6 +20,7 @@
 #include "core/numerics/aligned_buffer.hpp"
 #include "parallel/transport/doorbell.hpp"
 #include "parallel/transport/fault_counts.hpp"
+#include "parallel/transport/rotation.hpp"
 #include "parallel/transport/shared_lock.hpp"
 #include "parallel/transport/shared_region.hpp"
 
@@ -49,7 +52,8 @@ class SegmentTickets {
   static std::size_t bytes_for(int workers, std::uint64_t most_open);
 
   // At most `most_open` segments may be open and not reported, in `region`, which must outlive this. None is open.
-  SegmentTickets(SharedRegion& region, int workers, std::uint64_t most_open);
+  SegmentTickets(SharedRegion& region, int workers, std::uint64_t most_open,
+                 ExchangeOrder order = ExchangeOrder::kArrival);
 
   // Any worker, of which each is at one segment at a time: it begins a segment, if its ticket is below the limit, and
   // finishes it or gives it up. They throw what the waiter's watch throws.
@@ -131,6 +135,7 @@ class SegmentTickets {
   std::span<Seat> seats_;
   std::span<Slot> slots_;
   Words& words_;
+  bool in_rotation_;
   std::uint64_t taken_ = 0;  // worker 0's
 };
 

@@ -15,11 +15,13 @@ ServerWorker::ServerWorker(ParameterAgreement<float>& agreement, int worker, Act
 
 void ServerWorker::learn(SegmentReport& report) {
   take_own_updates(learner());
-  if (++segments_ % segments_between_meetings_ != 0) return;
+  if (!completes_period(segments_between_meetings_)) return;
+  await_turn();
   const PartScope transfer(TimePart::kTransfer);
   const double start_seconds = monotonic_seconds();
   report.lag = agreement_.meet(learner().parameters()).lag;
   report.pushing_seconds = monotonic_seconds() - start_seconds;
+  pass_turn();
   switch_to(TimePart::kOther);
   learner().take_agreed();
   report.pushes = 1;

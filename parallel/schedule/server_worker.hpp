@@ -26,7 +26,6 @@ class ServerWorker final : public FreeWorker {
 
   ParameterAgreement<float>& agreement_;
   int segments_between_meetings_;
-  long segments_ = 0;
 };
 
 }  // namespace prl

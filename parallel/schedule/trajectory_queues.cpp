@@ -16,13 +16,15 @@ std::size_t TrajectoryQueues::bytes_for(int actors, int depth, std::size_t slot_
          SharedRegion::bytes_for<Shared>(1);
 }
 
-TrajectoryQueues::TrajectoryQueues(SharedRegion& region, int actors, int depth, std::size_t slot_bytes)
+TrajectoryQueues::TrajectoryQueues(SharedRegion& region, int actors, int depth, std::size_t slot_bytes,
+                                   ExchangeOrder order)
     : depth_(static_cast<std::size_t>(depth)),
       slot_bytes_(round_up_to_cache_line(slot_bytes)),
       queues_(region.carve<Queue>(static_cast<std::size_t>(actors))),
       slots_(region.carve<Slot>(slot_count(actors, depth))),
       storage_(region.carve<std::byte>(slot_count(actors, depth) * slot_bytes_)),
-      shared_(region.make<Shared>()) {}
+      shared_(region.make<Shared>()),
+      in_rotation_(order == ExchangeOrder::kRoundRobin) {}
 
 std::span<std::byte> TrajectoryQueues::await_free(int actor, const Waiter& waiter) {
   Queue& queue = queues_[static_cast<std::size_t>(actor)];
@@ -39,10 +41,21 @@ std::span<std::byte> TrajectoryQueues::free_slot(int actor) {
   return storage_.subspan(slot_index(actor, number) * slot_bytes_, slot_bytes_);
 }
 
+std::optional<std::uint64_t> TrajectoryQueues::version_due(int actor) const {
+  if (!in_rotation_) return std::nullopt;
+  return slots_[slot_index(actor, put_by(actor))].next_version;
+}
+
+std::uint64_t TrajectoryQueues::begin_rollout(int actor) {
+  return in_rotation_ ? put_by(actor) : shared_.begun.fetch_add(1) / queues_.size();
+}
+
 void TrajectoryQueues::put(int actor, const TrajectoryNote& note) {
   Queue& queue = queues_[static_cast<std::size_t>(actor)];
   const std::uint64_t number = queue.put.load(std::memory_order_relaxed);
-  slots_[slot_index(actor, number)] = {shared_.arrivals.fetch_add(1), note};
+  Slot& slot = slots_[slot_index(actor, number)];
+  slot.arrival = shared_.arrivals.fetch_add(1);
+  slot.note = note;
   queue.last_put_seconds.store(monotonic_seconds(), std::memory_order_relaxed);
   queue.put.store(number + 1);
   shared_.arrived.ring();
@@ -92,8 +105,10 @@ TrajectoryQueues::Taken TrajectoryQueues::oldest_of(int actor) {
   return {actor, slots_[slot].note, storage_.subspan(slot * slot_bytes_, slot_bytes_)};
 }
 
-void TrajectoryQueues::release(const Taken& taken) {
+void TrajectoryQueues::release(const Taken& taken, std::uint64_t next_version) {
   Queue& queue = queues_[static_cast<std::size_t>(taken.actor)];
+  slots_[slot_index(taken.actor, queue.released.load())].next_version = next_version;
+  if (taken.dropped) shared_.begun.fetch_sub(1);
   queue.released.fetch_add(1);
   queue.freed.ring();
 }

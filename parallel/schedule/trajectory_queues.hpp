@@ -1,14 +1,16 @@
 // Bounded queues of trajectories from actors to one learner, in shared memory: a ring of slots an actor, written and read
 // in place. A full queue makes its actor wait, an empty set of queues the learner; nothing is dropped. The learner takes
-// what came first, whichever actor it is from, unless a LagGate chooses (lag_gate.hpp).
+// what came first, whichever actor it is from, unless a LagGate or a Rotation chooses (arrival_account.hpp).
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "core/rollouts/segment.hpp"
 #include "parallel/transport/doorbell.hpp"
+#include "parallel/transport/rotation.hpp"
 #include "parallel/transport/shared_region.hpp"
 
 namespace prl {
@@ -29,7 +31,8 @@ class TrajectoryQueues {
   static std::size_t bytes_for(int actors, int depth, std::size_t slot_bytes);
 
   // `depth` slots of `slot_bytes` an actor, in `region`, which must outlive this.
-  TrajectoryQueues(SharedRegion& region, int actors, int depth, std::size_t slot_bytes);
+  TrajectoryQueues(SharedRegion& region, int actors, int depth, std::size_t slot_bytes,
+                   ExchangeOrder order = ExchangeOrder::kArrival);
 
   int actors() const { return static_cast<int>(queues_.size()); }
   std::size_t depth() const { return depth_; }
@@ -38,6 +41,10 @@ class TrajectoryQueues {
   std::span<std::byte> await_free(int actor, const Waiter& waiter);
   // The same without waiting: empty if there is none.
   std::span<std::byte> free_slot(int actor);
+  // Actor, with a free slot: the version to act with in a rotation. Otherwise it is empty, which means the latest.
+  std::optional<std::uint64_t> version_due(int actor) const;
+  // Actor: counts a rollout as begun, and returns the run's round that it belongs to, from 0.
+  std::uint64_t begin_rollout(int actor);
   // Actor: hands over the slot that await_free() returned.
   void put(int actor, const TrajectoryNote& note);
   // Those that an actor has put so far.
@@ -47,6 +54,7 @@ class TrajectoryQueues {
   // Says that a dead actor gets no successor, so that the learner does not wait for it.
   void close(int actor);
   bool is_closed(int actor) const { return queue_of(actor).closed.load(); }
+  bool is_empty(int actor) const { return put_by(actor) == queue_of(actor).released.load(); }
   bool is_full(int actor) const { return put_by(actor) - queue_of(actor).released.load() >= depth_; }
   double last_put_seconds(int actor) const { return queue_of(actor).last_put_seconds.load(); }
 
@@ -55,13 +63,18 @@ class TrajectoryQueues {
     int actor;
     TrajectoryNote note;
     std::span<std::byte> bytes;
+    bool dropped = false;  // the learner sets it if the rollout does not count towards a round
   };
   // Throws what the waiter's watch throws.
   Taken take(const Waiter& waiter);
-  void release(const Taken& taken);
+  // In a rotation, the slot's next rollout is to act with `next_version`.
+  void release(const Taken& taken, std::uint64_t next_version = 0);
 
   // Learner: the actor gets no free slot once it has put `total` times. There is no limit before the first call.
   void permit(int actor, std::uint64_t total);
+  void permit_all(std::uint64_t total) {
+    for (int actor = 0; actor < actors(); ++actor) permit(actor, total);
+  }
   // Learner: waits for a condition that only put() or close() can make true.
   template <typename Condition>
   void await_change(const Condition& condition, const Waiter& waiter) {
@@ -77,6 +90,7 @@ class TrajectoryQueues {
   struct Slot {
     std::uint64_t arrival = 0;
     TrajectoryNote note;
+    std::uint64_t next_version = 0;
   };
   struct alignas(kCacheLineBytes) Queue {
     alignas(kCacheLineBytes) std::atomic<std::uint64_t> put{0};
@@ -88,6 +102,7 @@ class TrajectoryQueues {
   };
   struct Shared {
     alignas(kCacheLineBytes) std::atomic<std::uint64_t> arrivals{0};
+    std::atomic<std::uint64_t> begun{0};  // rollouts, without the dropped ones
     std::atomic<bool> ended{false};
     Doorbell arrived;
   };
@@ -106,6 +121,7 @@ class TrajectoryQueues {
   std::span<Slot> slots_;         // [actors][depth]
   std::span<std::byte> storage_;  // [actors][depth][slot_bytes]
   Shared& shared_;
+  bool in_rotation_;
 };
 
 }  // namespace prl

@@ -3,7 +3,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <variant>
+
+#include "parallel/transport/usable_cores.hpp"
 
 namespace prl {
 namespace {
@@ -23,6 +26,43 @@ std::string cost_of_lag_bound(const RunConfiguration& c, const TrainingResult& r
   return fmt::format("made a worker wait {:.3f} s on average", sum.waited_seconds / c.workers);
 }
 
+std::string remedy_for_slow_worker(RunConfiguration c) {
+  if (c.max_lag) return c.on_max_lag == OnMaxLag::kWait ? "lower --max-lag" : "give --on-max-lag wait";
+  c.order = ExchangeOrder::kRoundRobin;
+  const ModeDescriptor mode = mode_of(c);
+  if (!mode.why_not.empty()) return "give --schedule sync";
+  return mode.central_learner && c.publish_weights ? "give --order round-robin or --max-lag"
+                                                   : "give --order round-robin";
+}
+
+std::optional<std::string> slow_worker_warning(const RunConfiguration& c, const TimedWindow& window,
+                                               bool run_has_ended) {
+  constexpr long kPartsOfEqualShare = 10;
+  // Equal workers get unequal shares of a short run, because each may wait some time slices for a core.
+  constexpr double kSecondsOfTimeSlices = 0.05;
+  constexpr double kSecondsBeforeEarlyWarning = 60.0;
+  if (!c.free_running() || (!run_has_ended && window.seconds < kSecondsBeforeEarlyWarning)) return std::nullopt;
+  std::vector<std::size_t> slow;
+  long their_steps = 0;
+  for (std::size_t worker = 0; worker < window.worker_steps.size(); ++worker) {
+    const long steps = window.worker_steps[worker];
+    // A spawned actor that has not yet started gets a warning of its own.
+    if (c.spawn.actors && steps == 0) continue;
+    if (steps * c.workers * kPartsOfEqualShare >= window.environment_steps) continue;
+    slow.push_back(worker);
+    their_steps += steps;
+  }
+  if (slow.empty()) return std::nullopt;
+  const double workers_per_core = std::max(1.0, static_cast<double>(c.workers) / usable_cores(job_affinity()));
+  if (window.seconds < kSecondsOfTimeSlices * workers_per_core) return std::nullopt;
+  return fmt::format(
+      "worker{} {} (counted from 0) contributed only {:.1f} % of the steps, where an equal share would be {:.3g} %, so "
+      "the policy hardly learns from those environments: {}, which makes the other workers wait",
+      slow.size() > 1 ? "s" : "", fmt::join(slow, ", "),
+      100.0 * static_cast<double>(their_steps) / static_cast<double>(window.environment_steps),
+      100.0 * static_cast<double>(slow.size()) / c.workers, remedy_for_slow_worker(c));
+}
+
 }  // namespace
 
 void print_lag(const RunConfiguration& c, const TrainingResult& result) {
@@ -38,7 +78,7 @@ void print_lag(const RunConfiguration& c, const TrainingResult& result) {
 
 std::optional<std::string> starvation_warning(const RunConfiguration& c, const TrainingResult& so_far,
                                               bool run_has_ended) {
-  if (c.on_max_lag != OnMaxLag::kDrop) return std::nullopt;
+  if (c.on_max_lag != OnMaxLag::kDrop) return slow_worker_warning(c, so_far.window, run_has_ended);
   constexpr long kStarvedPercent = 90;
   // A worker's first few rollouts may be late by chance.
   const long fewest_rollouts = run_has_ended ? 1 : 20;
@@ -49,7 +89,7 @@ std::optional<std::string> starvation_warning(const RunConfiguration& c, const T
     const long steps = counts.learned_steps + counts.dropped_steps;
     if (steps >= fewest_steps && 100 * counts.dropped_steps >= kStarvedPercent * steps) starved.push_back(worker);
   }
-  if (starved.empty()) return std::nullopt;
+  if (starved.empty()) return slow_worker_warning(c, so_far.window, run_has_ended);
   return fmt::format(
       "--on-max-lag drop has discarded at least {} % of the steps of worker{} {} (counted from 0), so the learner "
       "hardly sees those environments: raise --max-lag, or give --on-max-lag wait",

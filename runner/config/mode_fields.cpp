@@ -25,6 +25,7 @@ constexpr auto kScheduleNames = std::to_array({"lock-step", "pipelined", "free-r
 constexpr auto kScheduleTerms = std::to_array({"sync", "pipelined", "async"});
 constexpr auto kBalanceNames = std::to_array({"none", "speed"});
 constexpr auto kOnMaxLagNames = std::to_array({"wait", "drop"});
+constexpr auto kOrderNames = std::to_array({"arrival", "round-robin"});
 
 template <typename Choice, typename Names>
 ChoiceField choice_of(Choice& value, const Names& names) {
@@ -95,6 +96,10 @@ std::vector<ModeField> mode_fields_of(RunConfiguration& c) {
       {"averages", choice_of(c.averages, kAveragesNames), "optimiser state of --agreement hogwild [shared]",
        "--averages is for --agreement hogwild: omit it"},
       schedule_field(c.schedule),
+      {"order", choice_of(c.order, kOrderNames),
+       "order in which asynchronous workers exchange; round-robin repeats bitwise, at the slowest worker's pace "
+       "[arrival]",
+       "--order {} is for asynchronous workers: give --schedule async with it, or omit it"},
       count_of("queue_depth", c.queue_depth, "rollouts that an asynchronous worker may queue",
                "--queue-depth is for --schedule async with --agreement none: omit it"),
       {"max_lag", &c.max_lag,

@@ -173,6 +173,7 @@ struct RunConfiguration {
   std::optional<int> max_lag;     // in published versions; empty: the policy lag has no bound
   OnMaxLag on_max_lag = OnMaxLag::kWait;
   bool auto_workers = false;  // `workers` and `learner_threads` are then the most that the run may choose
+  ExchangeOrder order = ExchangeOrder::kArrival;
 
   std::string_view algorithm() const { return name_of(rule); }
   int steps_per_environment() const { return steps_per_round / environments; }
@@ -191,6 +192,7 @@ struct RunConfiguration {
   bool has_one_worker() const { return mode_of(*this).one_worker; }
   bool needs_gpu() const { return mode_of(*this).needs_gpu; }
   bool free_running() const { return schedule == Schedule::kFreeRunning; }
+  bool in_rotation() const { return order == ExchangeOrder::kRoundRobin; }
   bool pipelined() const { return schedule == Schedule::kPipelined; }
   bool central_learner_runs_free() const { return free_running() && agreement == Agreement::kNone; }
   bool learner_beside_workers() const { return mode_of(*this).learner_beside_workers; }

@@ -83,6 +83,8 @@ void validate_schedule(const RunConfiguration& c, const ModeDescriptor& mode, co
   require(!c.max_lag || c.publish_weights,
           "--publish-weights false and --max-lag: workers that never get new weights cannot keep a bound on their "
           "lag; give one of them");
+  require(!c.in_rotation() || !c.max_lag,
+          "--order round-robin fixes the policy lag at --workers times --queue-depth: omit it or --max-lag");
   require(!mode.asynchronous || c.environments % c.workers == 0,
           fmt::format("--schedule async learns from one worker's segment at a time, and {} workers do not divide "
                       "{} environments: give a multiple of the workers as --envs",

@@ -52,7 +52,8 @@ CellParts parts_of(const RunConfiguration& c, const NetworkLayout& layout, const
                             .by_speed = c.balance == Balance::kSpeed,
                             .broadcast = c.broadcast,
                             .slow_start = is_hosted(c.environment),
-                            .max_lag = c.on_max_lag == OnMaxLag::kWait ? c.max_lag : std::nullopt};
+                            .max_lag = c.on_max_lag == OnMaxLag::kWait ? c.max_lag : std::nullopt,
+                            .order = c.order};
   return {c, layout, with_threads(module.guarded(environment.actors(setting)), c.threads_per_worker, c.workers),
           environment.batches(setting), plan};
 }

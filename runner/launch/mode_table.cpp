@@ -77,6 +77,7 @@ void describe_workers(const RunConfiguration& c, ModeDescriptor& mode) {
   if (mode.asynchronous) {
     mode.batches_per_round = c.workers;
     mode.defining_options = {"schedule", "workers"};
+    take({"order"}, mode);
   }
   if (threads && !mode.asynchronous) take({"grain"}, mode);
   if (mode.collects_on_gpu || c.device == Device::kCuda) take({"gpu_kernels"}, mode);
@@ -291,6 +292,10 @@ void describe_asynchronous_server(const RunConfiguration& c, ModeDescriptor& mod
 
 void describe_gossip(const RunConfiguration& c, ModeDescriptor& mode) {
   describe_replicas(c, mode);
+  refuse_if(mode.asynchronous && mode.uses_mpi && c.in_rotation(),
+            "under MPI, --order round-robin needs a learner or a server that receives from one rank after the other, "
+            "and gossip has neither; use threads or processes, or --order arrival",
+            mode);
   take({"graph"}, mode);
   mode.evaluates_average = true;
   // Beside each asynchronous worker, a thread answers its neighbours.

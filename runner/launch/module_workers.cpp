@@ -53,6 +53,9 @@ class ModuleActor final : public Actor {
   void charge_step_cost(bool charge) override {
     if (actor_ != nullptr) actor_->charge_step_cost(charge);
   }
+  void pass_to_round(std::uint64_t round) override {
+    if (actor_ != nullptr) actor_->pass_to_round(round);
+  }
   void start_anew(std::uint64_t step) override {
     if (actor_ != nullptr) actor_->start_anew(step);
   }

@@ -26,6 +26,9 @@ void TimedWindow::add_round(const RoundOutcome& outcome, const RoundRunner& runn
   seconds += outcome.seconds.total();
   ++rounds;
   environment_steps += outcome.environment_steps;
+  worker_steps.resize(outcome.worker_steps.size());
+  for (std::size_t worker = 0; worker < worker_steps.size(); ++worker)
+    worker_steps[worker] += outcome.worker_steps[worker];
   collect.add_round(outcome.worker_collect_seconds);
   thread_gradient_bytes += runner.thread_bytes_of_update() * static_cast<std::uint64_t>(runner.updates_of_round());
 }

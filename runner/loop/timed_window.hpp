@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "runner/loop/loss_split.hpp"
 #include "runner/loop/round_runner.hpp"
@@ -16,6 +17,7 @@ struct TimedWindow {
   std::uint64_t thread_gradient_bytes = 0;
   bool worker_died = false;  // its account ends at its death
   bool after_warm_up = false;
+  std::vector<long> worker_steps = {};
 
   // Makes the calling thread the leader, and begins the timed span (core/accounting/run_accounts.hpp).
   static TimedWindow open();

@@ -16,6 +16,8 @@ class AsynchronousLearner {
   const Learner& learner() const { return *learner_; }
   std::span<float> parameters() { return parameters_; }
   std::span<const float> own() const { return parameters_; }
+  // Null unless the learners pool their statistics.
+  StatisticsPool* statistics_pool() { return statistics_pool_.get(); }
 
   // Makes the loop that worker() returns. `link` is what it synchronises through, and `settings` end its arguments.
   template <typename Worker, typename Link, typename... Settings>
@@ -23,6 +25,7 @@ class AsynchronousLearner {
     const SegmentView segment = segment_of(c, index_, blocks_.data());
     worker_ = std::make_unique<Worker>(link, index_, *actor_, *learner_, segment, settings...);
     if (c.stagger_resets) worker_->leave_out_first_episodes();
+    worker_->work_among(c.workers);
     worker_->start_after(rounds_done_before(c) * c.workers);
   }
 
@@ -39,9 +42,12 @@ class AsynchronousLearner {
 
   // The parameters must have their first values. `restarts` counts the processes that died in this worker's place.
   void start_learner(const RunConfiguration& c, const NetworkLayout& layout, std::uint32_t restarts = 0,
-                     const SharedParameters* shared = nullptr) {
-    learner_ = make_learner(rule_of_part(c.rule, c.workers), layout, plan_of_segments(c, index_, restarts),
-                            {parameters_, {gradient_.span()}, shared});
+                     const SharedParameters* shared = nullptr, std::unique_ptr<StatisticsPool> pool = nullptr) {
+    statistics_pool_ = std::move(pool);
+    LearnerPlan plan = plan_of_segments(c, index_, restarts);
+    plan.statistics_pool = statistics_pool_.get();
+    if (statistics_pool_ != nullptr) plan.own_statistics = true;
+    learner_ = make_learner(rule_of_part(c.rule, c.workers), layout, plan, {parameters_, {gradient_.span()}, shared});
   }
 
   // A derived class that owns the worker's link calls this in its destructor, because the link must outlive the worker.
@@ -54,6 +60,7 @@ class AsynchronousLearner {
   AlignedBuffer<float> buffer_;
   std::span<float> parameters_;
   AlignedBuffer<float> gradient_;
+  std::unique_ptr<StatisticsPool> statistics_pool_;
   std::unique_ptr<Learner> learner_;
   std::unique_ptr<FreeWorker> worker_;
 };

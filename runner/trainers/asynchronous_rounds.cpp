@@ -13,6 +13,7 @@ namespace prl {
 AsynchronousRounds::AsynchronousRounds(const RunConfiguration& configuration)
     : configuration_(configuration),
       evaluates_average_(mode_of(configuration).evaluates_average),
+      follows_own_(evaluates_average_ || merges_seldom(configuration) || configuration.in_rotation()),
       first_round_(static_cast<std::uint64_t>(rounds_done_before(configuration))),
       round_(first_round_),
       statistics_(statistics_range(NetworkLayout(configuration.network))),
@@ -30,6 +31,36 @@ void AsynchronousRounds::begin_with(const Learner& learner, std::span<const floa
   } catch (...) {
     start_failure_ = std::current_exception();
   }
+}
+
+void AsynchronousRounds::begin_with(AsynchronousLearner& local) {
+  local_ = &local;
+  begin_with(local.learner(), local.own());
+}
+
+std::span<float> AsynchronousRounds::parameters() {
+  if (resting_) {
+    gather();
+  } else if (follows_own_ && local_ != nullptr) {
+    std::ranges::copy(local_->own(), seen_.data());
+  } else {
+    load_central();
+  }
+  return seen();
+}
+
+void AsynchronousRounds::gather() {
+  if (disagreement_) return;
+  load_central();
+  disagreement_ = average_copies();
+  if (local_ == nullptr || local_->statistics_pool() == nullptr) return;
+  local_->statistics_pool()->load(seen().subspan(statistics_.begin, statistics_.end - statistics_.begin));
+}
+
+bool AsynchronousRounds::must_work_before_counting() const {
+  if (!configuration_.in_rotation()) return false;
+  const auto last = static_cast<std::uint64_t>(last_round_of_rotation(configuration_, static_cast<long>(round_), 1));
+  return first_round_ + local_->worker().segments_done() <= last;
 }
 
 void AsynchronousRounds::reset_communication() {
@@ -61,26 +92,34 @@ bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& 
   counts_->begin_round(outcome);
   // Workers that are only being dismissed must not move the parameters that the run has ended with.
   const bool dismissing = stop.load();
-  if (!dismissing) open_until(segments_open_in(configuration_, round_, first_round_));
+  if (!dismissing) {
+    resting_ = false;
+    disagreement_.reset();
+    open_until(segments_open_in(configuration_, round_, first_round_));
+  }
   for (int taken = 0; taken < configuration_.workers;) {
-    if (!dismissing && count_report(outcome)) {
+    const bool works_first = must_work_before_counting();
+    if (!dismissing && !works_first && count_report(outcome)) {
       ++taken;
     } else if (stop.load() || failed()) {
       // The other workers leave, so that the parameters stay as they are.
       end();
-      rest_and_average();
+      pause();
       return false;
+    } else if (configuration_.in_rotation() && !works_first) {
+      await_report(stop);
     } else {
       outcome.seconds.learn += work(stop);
     }
   }
   ++round_;
   outcome.seconds.collect += clock_.lap() - outcome.seconds.learn;
-  if (evaluates_average_ && configuration_.looks_after(static_cast<long>(round_) - 1)) {
-    // The average includes all finished segments, but the bytes only those whose reports were taken.
-    outcome.members = {rest_and_average(),
-                       weight_bytes_before(configuration_) + counts_->ledger().of(Purpose::kWeights).bytes};
-  }
+  if (!follows_own_ || !configuration_.looks_after(static_cast<long>(round_) - 1)) return true;
+  pause();
+  gather();
+  // The average includes all finished segments, but the bytes only those whose reports were taken.
+  const std::uint64_t bytes = weight_bytes_before(configuration_) + counts_->ledger().of(Purpose::kWeights).bytes;
+  if (evaluates_average_) outcome.members = {*disagreement_, bytes};
   return true;
 }
 
@@ -89,6 +128,7 @@ void AsynchronousRounds::pause() {
   clock_.stop();
   paused_at_seconds_ = monotonic_seconds();
   await_rest();
+  resting_ = true;
   hold_reports();
   pause_charge_.add_wait(monotonic_seconds() - paused_at_seconds_);
 }
@@ -100,13 +140,8 @@ void AsynchronousRounds::hold_reports() {
   }
 }
 
-double AsynchronousRounds::rest_and_average() {
-  pause();
-  return evaluates_average_ ? average_copies() : 0.0;
-}
-
 void AsynchronousRounds::add_state(RunState& state) {
-  rest_and_average();
+  pause();
   state.add(kKeptParameters, parameters());
 }
 

@@ -3,6 +3,9 @@
 // A round is as many segments as there are workers, whoever worked on them, in the order in which they were finished.
 // Workers go on into the next rounds while one is counted. Subclasses say how segments are handed out: in shared memory or
 // by MPI messages.
+//
+// In round-robin order a round is one segment of each worker. Worker 0 counts a round right after its own segment of the
+// next one, so that what it reports of its own learner repeats too.
 #pragma once
 
 #include <deque>
@@ -14,6 +17,7 @@
 #include "parallel/schedule/free_worker.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/loop/round_runner.hpp"
+#include "runner/trainers/asynchronous_learner.hpp"
 #include "runner/trainers/pause_charge.hpp"
 #include "runner/trainers/round_clock.hpp"
 #include "runner/trainers/segment_counts.hpp"
@@ -22,6 +26,9 @@ namespace prl {
 
 class AsynchronousRounds : public RoundRunner {
  public:
+  // While the workers rest, these parameters hold what all of them have learned, and the statistics of all samples.
+  // While they work, these are the central parameters, or worker 0's own where those would lack learning or not repeat.
+  std::span<float> parameters() final;
   // RoundSeconds::learn is worker 0's own learning, and RoundSeconds::collect is the rest of the round.
   bool run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) final;
   void pause() final;
@@ -37,6 +44,7 @@ class AsynchronousRounds : public RoundRunner {
   explicit AsynchronousRounds(const RunConfiguration& configuration);
   // A subclass calls this once it has made worker 0's learner. It waits until the others have made theirs.
   void begin_with(const Learner& learner, std::span<const float> parameters);
+  void begin_with(AsynchronousLearner& local);
   // await_rest() calls this whenever a report may have come, to note for how long its worker was waited for.
   void hold_reports();
 
@@ -62,19 +70,28 @@ class AsynchronousRounds : public RoundRunner {
   virtual bool failed() const = 0;
   // Works on one segment, or waits for news if none may be begun. Returns the seconds spent learning.
   virtual double work(const std::atomic<bool>& stop) = 0;
+  // Waits for the next report, or until the run ends.
+  virtual void await_report(const std::atomic<bool>& /*stop*/) {}
   // Waits until no worker is busy with a segment.
   virtual void await_rest() = 0;
   // Lets no worker begin another segment.
   virtual void end() = 0;
-  // With gossip, writes the average of the workers' parameters to seen() and returns their disagreement.
+  // Copies the central parameters to seen(), if there are any.
+  virtual void load_central() {}
+  // Where resting workers hold learning of their own, writes their average to seen(). Gossip returns their disagreement.
   virtual double average_copies() = 0;
 
   // Counts the next report into `outcome`, if there is one.
   bool count_report(RoundOutcome& outcome);
-  double rest_and_average();
+  bool must_work_before_counting() const;
+  void gather();
 
   const RunConfiguration& configuration_;
   bool evaluates_average_;
+  bool follows_own_;  // what parameters() returns while the workers work
+  AsynchronousLearner* local_ = nullptr;
+  bool resting_ = false;
+  std::optional<double> disagreement_;  // of the resting workers, once seen_ has what they learned
   const Learner* learner_ = nullptr;
   std::unique_ptr<SegmentCounts> counts_;
   AlignedBuffer<float> seen_;

@@ -37,16 +37,38 @@ FreeLearnerBoard::FreeLearnerBoard(const RunConfiguration& c, std::size_t parame
                                           SharedRegion::bytes_for<std::atomic<bool>>(1) +
                                           bytes_of_own(c, parameter_count)),
       stored_(region_.make<std::atomic<bool>>(false)),
-      tickets_(region_, c.workers, most_open(c)),
-      model_(make_model(c, parameter_count, region_)) {}
+      tickets_(region_, c.workers, most_open(c), c.order),
+      model_(make_model(c, parameter_count, region_)),
+      statistics_(statistics_range(NetworkLayout(c.network))) {
+  if (pools_statistics(c)) pool_ = std::make_unique<SharedStatistics>(statistics_.end - statistics_.begin);
+  if (c.in_rotation()) model_rotation_ = std::make_unique<Rotation>(c.workers);
+  if (c.in_rotation() && pool_) pool_rotation_ = std::make_unique<Rotation>(c.workers);
+}
+
+// The successor of a dead worker repeats the segment that was lost, with all its turns.
+RotationPlace FreeLearnerBoard::place_in(Rotation* rotation, int worker, int period, const Waiter& waiter) {
+  if (rotation != nullptr) rotation->begin_round(worker, tickets_.finished_by(worker) / static_cast<unsigned>(period));
+  return {rotation, worker, tickets_.ended(), waiter};
+}
+
+RotationPlace FreeLearnerBoard::join_rotation(int worker, int period, const Waiter& waiter) {
+  return place_in(model_rotation_.get(), worker, period, waiter);
+}
+
+std::unique_ptr<StatisticsPool> FreeLearnerBoard::join_pool(int worker, const Waiter& waiter) {
+  if (pool_ == nullptr) return nullptr;
+  return std::make_unique<SharedStatisticsMember>(*pool_, place_in(pool_rotation_.get(), worker, 1, waiter), waiter);
+}
 
 void FreeLearnerBoard::store(std::span<const float> from) {
   model_->store(from);
+  if (pool_) std::copy_n(from.data() + statistics_.begin, pool_->values.size(), pool_->values.data());
   stored_.store(true);
 }
 
 bool FreeLearnerBoard::recover(int worker) {
   model_->recover(worker);
+  if (pool_) pool_->lock.unlock_after(worker);
   return tickets_.recover(worker);
 }
 
@@ -62,11 +84,17 @@ FreeLearnerMember::FreeLearnerMember(const RunConfiguration& c, const NetworkLay
   SharedModel& model = board.model();
   const std::uint32_t start = board.tickets().starts(worker);
   if (start > 0) model.finish_recovery(worker, waiter);
-  start_parameters(c, layout, parameters());
   const bool stands_in = start > 0 && board.has_parameters();
-  if (stands_in) model.load(parameters(), waiter);
-  start_learner(c, layout, start, model.shared_by(worker));
-  link_ = model.join(c, *this, stands_in, std::move(waiter));
+  const std::uint64_t segments_done = board.tickets().finished_by(worker);
+  const int period = merges_parameters(c) ? c.agree_every : 1;
+  // What a dead worker had not yet merged lies in shared memory, and its successor goes on from there.
+  const bool inherits = segments_done % static_cast<std::uint64_t>(period) != 0;
+  if (!stands_in) start_parameters(c, layout, parameters());
+  if (stands_in && !inherits) model.load(parameters(), waiter);
+  start_learner(c, layout, start, model.shared_by(worker), board.join_pool(worker, waiter));
+  link_ = model.join(c, *this, stands_in, waiter);
+  this->worker().stand_in_after(segments_done);
+  if (c.in_rotation()) this->worker().follow_rotation(board.join_rotation(worker, period, waiter));
   // In the place of one that died: with new episodes and random numbers, and averages of its own optimiser from 0.
   if (start > 0) this->actor().start_anew(first_step_of_start(start));
 }
@@ -76,14 +104,18 @@ FreeLearnerRounds::FreeLearnerRounds(const RunConfiguration& c, const NetworkLay
     : AsynchronousRounds(c),
       board_(board),
       others_(others),
-      member_(c, layout, board, 0, std::move(actor), waiter_for(c.workers, [&others] { others.check(); })) {
+      member_(c, layout, board, 0, std::move(actor), waiter_until(stop_requested())) {
   board_.store(member_.own());
-  begin_with(member_.learner(), member_.own());
+  begin_with(member_);
 }
 
-std::span<float> FreeLearnerRounds::parameters() {
+void FreeLearnerRounds::load_central() {
   board_.model().load(seen(), waiter_for(configuration().workers, [this] { others_.check(); }));
-  return seen();
+}
+
+double FreeLearnerRounds::average_copies() {
+  board_.model().add_unmerged(configuration(), board_.tickets(), seen());
+  return board_.model().average(seen(), statistics());
 }
 
 Waiter FreeLearnerRounds::waiter_until(const std::atomic<bool>& stop) {

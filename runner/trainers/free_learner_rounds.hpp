@@ -3,6 +3,7 @@
 // their own and merge them with a server's or average them in pairs (AD-PSGD).
 #pragma once
 
+#include "parallel/agree/shared_statistics.hpp"
 #include "parallel/schedule/companions.hpp"
 #include "runner/process/interrupt.hpp"
 #include "runner/trainers/asynchronous_rounds.hpp"
@@ -10,13 +11,18 @@
 
 namespace prl {
 
-// What the workers of a run share: the model, in the form that the agreement wants, and the tickets.
+// What the workers of a run share: the model, in the form that the agreement wants, the tickets, and the pool of
+// normalisation statistics.
 class FreeLearnerBoard {
  public:
   explicit FreeLearnerBoard(const RunConfiguration& configuration, std::size_t parameter_count);
 
   SharedModel& model() { return *model_; }
   SegmentTickets& tickets() { return tickets_; }
+  // Gives a worker its access to the pool, or null if the run has none.
+  std::unique_ptr<StatisticsPool> join_pool(int worker, const Waiter& waiter);
+  // Gives a worker its place in the rotation of the model, in which it takes turns after every `period`-th segment.
+  RotationPlace join_rotation(int worker, int period, const Waiter& waiter);
   // Stores the run's initial parameters, before anybody works.
   void store(std::span<const float> from);
   bool has_parameters() const { return stored_.load(); }
@@ -41,11 +47,18 @@ class FreeLearnerBoard {
     return dynamic_cast<Model*>(model_.get());
   }
 
+  RotationPlace place_in(Rotation* rotation, int worker, int period, const Waiter& waiter);
+
   std::size_t parameter_count_;
   SharedRegion region_;
   std::atomic<bool>& stored_;
   SegmentTickets tickets_;
   std::unique_ptr<SharedModel> model_;
+  UnmeasuredRange statistics_;
+  std::unique_ptr<SharedStatistics> pool_;
+  // The model and the pool have a rotation each, so that a turn at the pool holds nobody up at the model.
+  std::unique_ptr<Rotation> model_rotation_;
+  std::unique_ptr<Rotation> pool_rotation_;
 };
 
 class FreeLearnerMember : public AsynchronousLearner {
@@ -67,8 +80,6 @@ class FreeLearnerRounds final : public AsynchronousRounds {
   FreeLearnerRounds(const RunConfiguration& configuration, const NetworkLayout& layout, FreeLearnerBoard& board,
                     std::unique_ptr<Actor> actor, Companions& others);
 
-  // A copy, as it is now; of workers that average in pairs, their average when it was last looked at.
-  std::span<float> parameters() override;
   void charge_step_cost(bool charge) override;
   // Once nobody works: parameters, those of a server or the average of the copies, and what lies beside them in memory that
   // all share; of learners what all have in common, as worker 0 has it.
@@ -81,9 +92,11 @@ class FreeLearnerRounds final : public AsynchronousRounds {
   bool failed() const override { return board_.tickets().ended().load(); }
   double work(const std::atomic<bool>& stop) override;
   void await_workers() override { board_.tickets().await_workers(waiter_until(stop_requested())); }
+  void await_report(const std::atomic<bool>& stop) override { board_.tickets().await_report(waiter_until(stop)); }
   void await_rest() override;
   void end() override { board_.tickets().end(); }
-  double average_copies() override { return board_.model().average(seen(), statistics()); }
+  void load_central() override;
+  double average_copies() override;
   Waiter waiter_until(const std::atomic<bool>& stop);
 
   FreeLearnerBoard& board_;

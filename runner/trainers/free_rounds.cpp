@@ -15,13 +15,14 @@
 #include "runner/process/interrupt.hpp"
 #include "runner/process/turns.hpp"
 #include "runner/trainers/central_rounds.hpp"
+#include "runner/trainers/free_learner_plan.hpp"
 #include "runner/trainers/starting_parameters.hpp"
 
 namespace prl {
 namespace {
 
 // The learner learns from one worker's segment at a time.
-LearnerPlan plan_of_segments(const RunConfiguration& c) {
+LearnerPlan plan_of_arrivals(const RunConfiguration& c) {
   return {.shards = {c.shards, 0, c.shards},
           .environments = needs_of(c.rule).continued_segments ? c.environments : c.environments / c.workers,
           .steps = c.steps_per_environment(),
@@ -35,7 +36,8 @@ LearnerPlan plan_of_segments(const RunConfiguration& c) {
 }  // namespace
 
 FreeRounds::FreeRounds(const RunConfiguration& c, const NetworkLayout& layout, std::unique_ptr<SegmentSource> actors)
-    : workers_(c.workers),
+    : configuration_(c),
+      workers_(c.workers),
       continued_(needs_of(c.rule).continued_segments),
       publish_(c.publish_weights),
       max_lag_(c.max_lag),
@@ -45,6 +47,8 @@ FreeRounds::FreeRounds(const RunConfiguration& c, const NetworkLayout& layout, s
       acting_(publish_ ? 0 : layout.acting_count),
       episodes_(static_cast<std::size_t>(c.workers),
                 EpisodeReturns(c.environments / c.workers, c.solved_return, c.stagger_resets)),
+      first_round_(rounds_done_before(c)),
+      round_(first_round_),
       rounds_left_(c.warmup_rounds + c.rounds_to_run() - rounds_done_before(c)),
       warmup_rounds_left_(c.warmup_rounds - rounds_done_before(c)),
       pause_charge_(c.workers, usable_cores(job_affinity())) {
@@ -54,7 +58,7 @@ FreeRounds::FreeRounds(const RunConfiguration& c, const NetworkLayout& layout, s
     gradients_.emplace_back(layout.parameter_count);
     storage.gradients.push_back(gradients_.back().span());
   }
-  learner_ = make_central_learner(c, layout, plan_of_segments(c), std::move(storage));
+  learner_ = make_central_learner(c, layout, plan_of_arrivals(c), std::move(storage));
   threads_ = std::make_unique<ThreadUpdate>(*learner_, c.shards, update_threads_of(c, c.learner_threads));
   std::copy_n(parameters_.data(), acting_.size(), acting_.data());
   RunState state;
@@ -88,8 +92,13 @@ bool FreeRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome)
   if (start_failure_) std::rethrow_exception(start_failure_);
   clock_.start();
   // A slow worker that finishes during a pause spares the learner a wait at the bound, which must not look like speed.
-  const bool pays_whole_waits = actors_->lag_gate() != nullptr || rounds_of_a_turn() > 0;
+  const bool pays_whole_waits =
+      actors_->lag_gate() != nullptr || configuration_.in_rotation() || rounds_of_a_turn() > 0;
   double pause_seconds = pays_whole_waits ? pause_charge_.charge_in_full() : 0.0;
+  if (configuration_.in_rotation()) {
+    const long last = last_round_of_rotation(configuration_, round_, configuration_.queue_depth);
+    actors_->open_until(static_cast<std::uint64_t>(last + 1 - first_round_));
+  }
   if (!std::exchange(started_, true)) actors_->publish(publish_ ? policy_ : acting_.span());
   outcome.worker_collect_seconds.assign(static_cast<std::size_t>(workers_), 0.0);
   updates_ = 0;
@@ -116,6 +125,7 @@ bool FreeRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outcome)
   if (--warmup_rounds_left_ == 0) pause();
   outcome.seconds.collect = clock_.lap() + pause_seconds - outcome.seconds.learn;
   --rounds_left_;
+  ++round_;
   return true;
 }
 
@@ -159,10 +169,11 @@ void FreeRounds::count_collected(const SegmentSource::Arrival& arrival, RoundOut
   outcome.worker_collect_seconds[actor] += arrival.taken.note.collecting_seconds;
 }
 
-void FreeRounds::drop(const SegmentSource::Arrival& arrival, RoundOutcome& outcome) {
+void FreeRounds::drop(SegmentSource::Arrival& arrival, RoundOutcome& outcome) {
   const SegmentView& segment = arrival.trajectories;
   outcome.lag_bound[static_cast<std::size_t>(arrival.taken.actor)].dropped_steps += steps_taken(segment);
   learner_->lose_steps(segment.first(), segment.count());
+  arrival.taken.dropped = true;
   actors_->release(arrival);
 }
 

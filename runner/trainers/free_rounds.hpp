@@ -1,5 +1,5 @@
 // Rounds with one central learner and workers that run freely beside it: a round is as many segments as there are workers,
-// in order of arrival, each learned from on its own as soon as it is there.
+// in the run's --order, each learned from on its own as soon as it is there.
 // Segments that are dropped for their lag do not count towards the round.
 //
 // To most rules a segment is the whole of a batch, whichever environments it is from. A rule whose samples reach from one
@@ -49,9 +49,10 @@ class FreeRounds final : public RoundRunner {
   // Counts the episodes and the time of a segment, whether it is learned from or dropped.
   void count_collected(const SegmentSource::Arrival& arrival, RoundOutcome& outcome);
   void count_lag_bound(RoundOutcome& outcome);
-  void drop(const SegmentSource::Arrival& arrival, RoundOutcome& outcome);
+  void drop(SegmentSource::Arrival& arrival, RoundOutcome& outcome);
   void learn(const SegmentSource::Arrival& arrival, RoundOutcome& outcome);
 
+  const RunConfiguration& configuration_;
   int workers_;
   bool continued_;  // whether samples reach over segments
   bool publish_;
@@ -64,6 +65,8 @@ class FreeRounds final : public RoundRunner {
   std::unique_ptr<Learner> learner_;
   std::unique_ptr<ThreadUpdate> threads_;
   std::vector<EpisodeReturns> episodes_;  // by actor
+  long first_round_;                      // above 0 in a resumed run
+  long round_;
   long rounds_left_;
   long warmup_rounds_left_;
   bool started_ = false;

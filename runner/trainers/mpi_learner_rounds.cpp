@@ -5,9 +5,11 @@ namespace prl {
 MpiLearnerMember::MpiLearnerMember(const RunConfiguration& c, const NetworkLayout& layout, const MpiSession& session,
                                    const MpiServerRanks& ranks, std::unique_ptr<Actor> actor,
                                    std::span<const float> start)
-    : AsynchronousLearner(c, layout, session.rank(), std::move(actor)), segments_(session, ranks) {
+    : AsynchronousLearner(c, layout, session.rank(), std::move(actor)), segments_(session, ranks, c.order) {
   std::ranges::copy(start, parameters().begin());
-  start_learner(c, layout);
+  std::unique_ptr<StatisticsPool> pool;
+  if (pools_statistics(c)) pool = std::make_unique<MpiStatisticsMember>(session, ranks.desk());
+  start_learner(c, layout, 0, nullptr, std::move(pool));
   if (c.gossips()) {
     peers_ = std::make_unique<GossipRanks>(c, session, ranks, *this);
   } else if (merges_parameters(c)) {
@@ -15,24 +17,28 @@ MpiLearnerMember::MpiLearnerMember(const RunConfiguration& c, const NetworkLayou
   } else {
     peers_ = std::make_unique<GradientServerRanks>(c, session, ranks, *this);
   }
+  if (c.in_rotation()) worker().follow_rotation();
 }
 
 MpiLearnerRounds::MpiLearnerRounds(const RunConfiguration& c, const NetworkLayout& layout, MpiSession& session,
                                    const MpiServerRanks& ranks, std::unique_ptr<Actor> actor,
                                    std::span<const float> start)
     : AsynchronousRounds(c), session_(session), member_(c, layout, session, ranks, std::move(actor), start) {
-  begin_with(member_.learner(), start);
+  begin_with(member_);
 }
 
-std::span<float> MpiLearnerRounds::parameters() {
-  member_.peers().load(seen());
-  return seen();
+void MpiLearnerRounds::await_report(const std::atomic<bool>& stop) {
+  member_.segments().await_news([&stop] { return stop.load(); });
 }
 
 double MpiLearnerRounds::work(const std::atomic<bool>& stop) {
   MpiSegments& segments = member_.segments();
   if (!segments.begin()) {
-    segments.await_news([&stop] { return stop.load(); });
+    if (configuration().in_rotation()) {
+      segments.await_answer();
+    } else {
+      await_report(stop);
+    }
     return 0.0;
   }
   member_.worker().pass_to_segment(segments.segment());

@@ -39,9 +39,6 @@ class MpiLearnerRounds final : public AsynchronousRounds {
   // After the last round: lets the others leave.
   void leave();
 
-  // A copy of the servers', as they are now, or the average of the workers' copies as of the last round that is looked
-  // at.
-  std::span<float> parameters() override;
   void charge_step_cost(bool charge) override;
 
  private:
@@ -50,8 +47,10 @@ class MpiLearnerRounds final : public AsynchronousRounds {
   bool failed() const override { return failed_; }
   double work(const std::atomic<bool>& stop) override;
   void await_workers() override { member_.segments().pause(); }
+  void await_report(const std::atomic<bool>& stop) override;
   void await_rest() override;
   void end() override;
+  void load_central() override { member_.peers().load(seen()); }
   double average_copies() override { return member_.peers().average(seen(), statistics()); }
 
   MpiSession& session_;

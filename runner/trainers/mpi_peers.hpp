@@ -3,7 +3,9 @@
 #pragma once
 
 #include "parallel/agree/gossip/mpi_pair_averaging.hpp"
+#include "parallel/agree/mpi_statistics.hpp"
 #include "parallel/agree/server/mpi_gradient_server.hpp"
+#include "parallel/agree/server/mpi_local_parameters.hpp"
 #include "parallel/schedule/mpi/mpi_segment_desk.hpp"
 #include "parallel/schedule/pair_worker.hpp"
 #include "parallel/schedule/pushing_worker.hpp"
@@ -18,8 +20,10 @@ struct MpiPeers {
   virtual ParameterAgreement<float>& link() = 0;
   // Copies the servers' parameters. Gossip has none and leaves `to` as it is.
   virtual void load(std::span<float> /*to*/) {}
-  // Gossip writes the average of the workers' copies, and returns their disagreement.
+  // Writes the average of resting workers that hold learning of their own. Gossip returns their disagreement.
   virtual double average(std::span<float> /*to*/, UnmeasuredRange /*unmeasured*/) { return 0.0; }
+  // Workers other than 0 call this while they rest, so that they can answer its average().
+  virtual void answer_calls() {}
   // The control messages that the pushes and pulls of a segment took.
   virtual CommunicationCount control_of(const SegmentReport& report) const = 0;
   virtual void leave() = 0;
@@ -53,18 +57,44 @@ struct GradientServerRanks final : ServerRanks {
 struct MergingServerRanks final : ServerRanks {
   MergingServerRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks,
                      AsynchronousLearner& local)
-      : ServerRanks(c, session, ranks) {
+      : ServerRanks(c, session, ranks),
+        learner(local),
+        locals(session, merges_seldom(c) ? evaluated_workers(c) : 1, c.agree_every) {
     local.make_worker<ServerWorker>(c, servers, c.agree_every, c.solved_return);
   }
+  double average(std::span<float> to, UnmeasuredRange /*unmeasured*/) override {
+    locals.include_unmerged(learner.own(), learner.worker().segments_done(), to);
+    return 0.0;
+  }
+  void answer_calls() override { locals.answer(learner.own(), learner.worker().segments_done()); }
   CommunicationCount control_of(const SegmentReport& done) const override { return calls(done.pushes); }
+  void leave() override {
+    locals.leave(learner.own(), learner.worker().segments_done());
+    servers.leave();
+  }
+
+  AsynchronousLearner& learner;
+  MpiLocalParameters locals;
 };
 
-// Gossip (AD-PSGD) has no server to hand out segments, so the thread that answers for rank 0's copy does it.
+// Makes the pool of statistics if the run has one and this is the rank that hands out segments.
+inline std::unique_ptr<MpiStatisticsServer> serve_statistics(const RunConfiguration& c, const MpiSession& session,
+                                                             const MpiServerRanks& ranks,
+                                                             std::span<const float> parameters) {
+  if (session.rank() != ranks.desk() || !pools_statistics(c)) return nullptr;
+  const BufferLayout buffers = NetworkLayout(c.network).buffers;
+  return std::make_unique<MpiStatisticsServer>(session, parameters.subspan(buffers.offset, buffers.size()));
+}
+
+// Gossip (AD-PSGD) has no server to hand out segments and to pool statistics, so the thread that answers for rank 0's
+// copy does both.
 struct GossipRanks final : MpiPeers {
   GossipRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks,
               AsynchronousLearner& local)
       : desk(session.rank() == ranks.desk() ? std::make_unique<MpiSegmentDesk>(session, ranks) : nullptr),
-        pairs(session, c.graph, local.own(), c.seed, [this] { return desk && desk->poll(); }) {
+        pool(serve_statistics(c, session, ranks, local.own())),
+        pairs(session, c.graph, local.own(), c.seed,
+              [this] { return (desk && desk->poll()) || (pool && pool->poll()); }) {
     local.make_worker<PairWorker>(c, pairs, c.agree_every, c.solved_return);
   }
   ParameterAgreement<float>& link() override { return pairs; }
@@ -77,6 +107,7 @@ struct GossipRanks final : MpiPeers {
   void leave() override { pairs.leave(); }
 
   std::unique_ptr<MpiSegmentDesk> desk;
+  std::unique_ptr<MpiStatisticsServer> pool;
   MpiPairAveraging<float> pairs;
 };
 

@@ -38,12 +38,14 @@ ParameterRounds::ParameterRounds(const RunConfiguration& c, const NetworkLayout&
       actor_(std::move(actor)),
       shared_stop_(shared_stop),
       sums_(transport),
+      gossips_(mode_of(c).evaluates_average),
       agree_every_(c.agree_every),
       all_rounds_(c.rounds + c.warmup_rounds),
       rounds_done_(rounds_done_before(c)),
       own_(layout.parameter_count),
       gradient_(layout.parameter_count),
       agreed_(layout.parameter_count),
+      seen_(agreed_.span()),
       episodes_(c.environments / c.workers, c.solved_return, c.stagger_resets),
       boundary_(c, environments_of(transport.rank(), c.workers, c.environments)) {
   const EnvironmentRange range = environments_of(transport.rank(), c.workers, c.environments);
@@ -54,7 +56,7 @@ ParameterRounds::ParameterRounds(const RunConfiguration& c, const NetworkLayout&
   share_parameters(transport, agreed_.span());
   std::copy_n(agreed_.data(), agreed_.size(), own_.data());
   agreement_ = make_parameter_agreement(c, transport, agreed_.span());
-  if (mode_of(c).evaluates_average) average_.emplace(transport, layout.parameter_count, statistics_range(layout));
+  if (gossips_ || agree_every_ > 1) average_.emplace(transport, layout.parameter_count, statistics_range(layout));
   learner_ = make_learner(rule_of_part(c.rule, c.workers), layout, plan_of_own_part(c, transport.rank()),
                           {own_.span(), {gradient_.span()}});
   RunState state;
@@ -67,6 +69,10 @@ ParameterRounds::ParameterRounds(const RunConfiguration& c, const NetworkLayout&
   weights_sent_before_ = weights_sent_;
   replay_counts_ = learner_->replay_counts();
   if (rounds_done_ > 0) join_replay_counts();
+  if (rounds_done_ > 0 && members_differ()) {
+    RoundOutcome unreported;
+    average_members(unreported);
+  }
   // The timed window must not hold another worker's start.
   await_evaluation();
 }
@@ -94,7 +100,7 @@ void ParameterRounds::keep() {
 }
 
 void ParameterRounds::add_state(RunState& state) {
-  state.add(kKeptParameters, parameters());
+  state.add(kKeptParameters, agreed_.span());
   add_own_state(state);
   boundary_.add_to(state);
   kept_.add_to(state);
@@ -126,7 +132,7 @@ bool ParameterRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& out
   if (complete && learns_at_once) learn();
   const auto sum = [this](std::span<double> values) { sums_.add_up(values); };
   if (!join_reports(report, transport_.rank(), transport_.size(), sum, outcome)) {
-    if (average_) average_members(outcome);
+    if (members_differ()) average_members(outcome);
     boundary_.rewind(episodes_);
     if (configuration_.checkpoint.unsaved_after(rounds_done_)) keep();
     return false;
@@ -139,10 +145,11 @@ bool ParameterRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& out
     const PartScope transfer(TimePart::kTransfer);
     agreement_->meet(own_.span());
     learner_->take_agreed();
-    if (!average_) std::copy_n(own_.data(), own_.size(), agreed_.data());
+    if (!gossips_) std::copy_n(own_.data(), own_.size(), agreed_.data());
   }
   outcome.seconds = {collected - begin, monotonic_seconds() - collected};
-  if (average_ && configuration_.looks_after(rounds_done_ - 1)) average_members(outcome);
+  seen_ = members_differ() ? own_.span() : agreed_.span();
+  if (members_differ() && configuration_.looks_after(rounds_done_ - 1)) average_members(outcome);
   if (configuration_.checkpoint.due_after(rounds_done_)) keep();
   return true;
 }
@@ -161,7 +168,10 @@ void ParameterRounds::learn() {
 
 void ParameterRounds::average_members(RoundOutcome& outcome) {
   const UntimedScope untimed;
-  outcome.members = average_->measure(own_.span(), weights_sent_before_);
+  const MemberAverage members = average_->measure(own_.span(), weights_sent_before_);
+  seen_ = average_->average();
+  if (!gossips_) return;
+  outcome.members = members;
   std::copy_n(average_->average().data(), agreed_.size(), agreed_.data());
 }
 

@@ -7,9 +7,9 @@
 // their number. So are its optimiser's moments, which are not averaged: they are averages over the worker's own gradients,
 // and go on beside parameters that jump at a meeting. (With plain gradient steps there are none.)
 //
-// What a run evaluates and ends with are the parameters that were agreed upon last. Between meetings no worker holds them.
-// Where members gossip, they are never agreed upon: it is the average of all members' parameters, taken where a run
-// evaluates and at its end, and how far the members are from it goes with it.
+// A run evaluates and ends with the server's parameters if the workers have just met. Between meetings, and always with
+// gossip, it takes the average of all members' parameters, which no member receives. After any other round parameters()
+// are worker 0's own, so that a run whose workers can no longer be asked still ends with a trained policy.
 #pragma once
 
 #include <atomic>
@@ -36,7 +36,7 @@ class ParameterRounds final : public RoundRunner {
   ParameterRounds(const RunConfiguration& configuration, const NetworkLayout& layout, Transport& transport,
                   std::unique_ptr<Actor> actor, std::atomic<bool>& shared_stop);
 
-  std::span<float> parameters() override { return agreed_.span(); }
+  std::span<float> parameters() override { return seen_; }
   // All workers call it the same number of times. The outcome is complete on every worker. RoundSeconds::learn is worker
   // 0's own updates, its wait for the others and the meeting.
   bool run_round(const std::atomic<bool>& stop, RoundOutcome& outcome) override;
@@ -61,6 +61,7 @@ class ParameterRounds final : public RoundRunner {
   void join_replay_counts();
   // All workers call it; parameters() become the average on worker 0.
   void average_members(RoundOutcome& outcome);
+  bool members_differ() const { return gossips_ || !meeting_due(); }
   bool meeting_due() const { return rounds_done_ % agree_every_ == 0 || rounds_done_ == all_rounds_; }
 
   const RunConfiguration& configuration_;
@@ -68,6 +69,7 @@ class ParameterRounds final : public RoundRunner {
   std::unique_ptr<Actor> actor_;
   std::atomic<bool>& shared_stop_;
   OrderedSum sums_;
+  bool gossips_;
   long agree_every_;
   long all_rounds_;
   long rounds_done_;
@@ -78,9 +80,10 @@ class ParameterRounds final : public RoundRunner {
   SegmentView segment_;
   AlignedBuffer<float> own_;
   AlignedBuffer<float> gradient_;
-  AlignedBuffer<float> agreed_;
+  AlignedBuffer<float> agreed_;  // as of the last meeting, from which a resumed server goes on
+  std::span<float> seen_;
   std::unique_ptr<ParameterAgreement<float>> agreement_;
-  std::optional<AverageOfMembers<float>> average_;  // where members gossip
+  std::optional<AverageOfMembers<float>> average_;  // where members may differ after a round
   std::unique_ptr<Learner> learner_;
   EpisodeReturns episodes_;
   RoundBoundary boundary_;

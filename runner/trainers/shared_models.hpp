@@ -5,6 +5,7 @@
 #include "parallel/agree/gossip/member_average.hpp"
 #include "parallel/agree/gossip/pair_averaging.hpp"
 #include "parallel/agree/server/merging_server.hpp"
+#include "parallel/agree/server/unmerged_learning.hpp"
 #include "parallel/schedule/hogwild_worker.hpp"
 #include "parallel/schedule/pair_worker.hpp"
 #include "parallel/schedule/server_worker.hpp"
@@ -24,6 +25,9 @@ struct SharedModel {
   virtual void load(std::span<float> /*to*/, const Waiter& /*waiter*/) {}
   // Gossip writes the average of the resting workers' copies, and returns their disagreement.
   virtual double average(std::span<float> /*to*/, UnmeasuredRange /*unmeasured*/) { return 0.0; }
+  // A server that takes parameters adds to `to` what the resting workers have not yet merged.
+  virtual void add_unmerged(const RunConfiguration& /*c*/, const SegmentTickets& /*tickets*/, std::span<float> /*to*/) {
+  }
   // A model may hold a worker's local parameters, or parameters that the worker's optimiser steps in their place.
   virtual std::span<float> storage_of(int /*worker*/) { return {}; }
   virtual const SharedParameters* shared_by(int /*worker*/) { return nullptr; }
@@ -37,7 +41,7 @@ struct SharedModel {
 
 // Hogwild: every worker steps the shared parameters by its gradients, without a lock.
 struct HogwildModel : SharedModel {
-  HogwildModel(const RunConfiguration& c, std::size_t count) : parameters(c.workers, count, c.averages) {
+  HogwildModel(const RunConfiguration& c, std::size_t count) : parameters(c.workers, count, c.averages, c.order) {
     HogwildState resumed = parameters.snapshot();
     RunState state;
     resumed.add_state(state);
@@ -89,6 +93,13 @@ struct MergingServerModel final : SharedModel {
   }
   void store(std::span<const float> from) override { server.store(from, waiter_for(1)); }
   void load(std::span<float> to, const Waiter& waiter) override { server.load(to, waiter); }
+  void add_unmerged(const RunConfiguration& c, const SegmentTickets& tickets, std::span<float> to) override {
+    std::vector<LocalParameters> workers;
+    for (int worker = 0; worker < evaluated_workers(c); ++worker) {
+      workers.push_back({server.own(worker).data(), tickets.finished_by(worker)});
+    }
+    include_unmerged(workers, c.agree_every, to);
+  }
   std::span<float> storage_of(int worker) override { return server.own(worker); }
   void finish_recovery(int worker, const Waiter& waiter) override { server.recover(worker, merging.rate, waiter); }
 

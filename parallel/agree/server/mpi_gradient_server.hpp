@@ -16,15 +16,21 @@ namespace prl {
 
 class MpiGradientServer final : public MpiParameterServer<float> {
  public:
-  // `parameters` and the gradient to step by are `stepped`'s. All must outlive it.
+  // `parameters` and the gradient to step by are `stepped`'s. All must outlive it. The workers of a resumed run have had
+  // `segments_before` together.
   MpiGradientServer(const MpiSession& session, const MpiServerRanks& ranks, std::span<float> parameters,
-                    Learner& stepped)
-      : MpiParameterServer(session, ranks, parameters, 1.0), stepped_(stepped) {}
+                    Learner& stepped, long segments_before = 0)
+      : MpiParameterServer(session, ranks, parameters, 1.0),
+        stepped_(stepped),
+        workers_(ranks.workers),
+        segments_before_(segments_before) {}
 
  private:
   void take_push(int worker, const ServerCall& call) override;
 
   Learner& stepped_;
+  long workers_;
+  long segments_before_;
 };
 
 // A worker, which may merge parameters as well.

@@ -24,7 +24,8 @@ template <typename Scalar>
 bool MpiParameterServer<Scalar>::poll() {
   int arrived = 0;
   MPI_Status status;
-  check_mpi(MPI_Iprobe(MPI_ANY_SOURCE, kServerCallTag, session_.communicator(), &arrived, &status), "look for a call");
+  const int source = rotation_ != nullptr ? rotation_->whose_turn() : MPI_ANY_SOURCE;
+  check_mpi(MPI_Iprobe(source, kServerCallTag, session_.communicator(), &arrived, &status), "look for a call");
   if (arrived == 0) return false;
   take_role(ThreadRole::kProgress);
   const PartScope transfer(TimePart::kTransfer);
@@ -36,13 +37,16 @@ bool MpiParameterServer<Scalar>::poll() {
   switch (call.request) {
     case ServerRequest::kMerge:
       take_merge(worker);
+      if (rotation_ != nullptr) rotation_->pass_turn(worker);
       break;
     case ServerRequest::kPush:
       take_push(worker, call);
+      pushed_last_of_segment_ = call.segment_ends != 0;
       break;
     case ServerRequest::kPull:
       answer(worker, 0);
       send_parameters(worker);
+      if (rotation_ != nullptr) rotation_->pass_turn(worker, pushed_last_of_segment_);
       break;
     case ServerRequest::kLook: {
       const std::int64_t learned_from = version(worker);

@@ -37,7 +37,11 @@ enum MpiServerTag : int {
   kSegmentCallTag = 303,
   kSegmentAnswerTag = 304,
   kSegmentPauseTag = 305,
-  kSegmentReportTag = 306
+  kSegmentReportTag = 306,
+  kStatisticsCallTag = 307,
+  kStatisticsAnswerTag = 308,
+  kRotationEndTag = 309,
+  kLocalParametersTag = 310
 };
 
 enum class ServerRequest : std::int32_t {

@@ -62,13 +62,14 @@ bool MpiActorLink::send_permit(bool charged) {
   if (state_ != State::kIdle || !free_to_send()) return false;
   const std::span<std::byte> slot = queues_.free_slot(actor_);
   if (slot.empty()) return false;
-  const ParameterVersions::Held held = versions_.hold_latest(actor_);
+  const ParameterVersions::Held held = versions_.hold(actor_, queues_.version_due(actor_));
   const bool newer = version_ != held.number;
   paused_at_seconds_.reset();
   note_.version = held.number;
   note_.charged = charged;
   note_.restarted = std::exchange(anew_, false);
   permit_.flag = static_cast<std::uint16_t>((charged ? kPermitCharged : 0) | (newer ? kPermitWeightsFollow : 0));
+  permit_.collecting_seconds = static_cast<double>(queues_.begin_rollout(actor_));
   const std::span<std::byte> into = buffers_ == LinkBuffers::kOwn ? segment_.span() : slot.first(segment_bytes_);
   // Before the permit leaves, so that whatever comes back finds its place.
   requests_[kAnswer] = start_receive(peer_, kHeaderTag, std::span(&answer_, 1));

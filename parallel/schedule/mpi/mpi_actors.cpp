@@ -37,10 +37,10 @@ MpiActors::MpiActors(const CollectionPlan& plan, int queue_depth, MpiSession& se
     : plan_(checked_free_plan(plan, queue_depth)),
       session_(session),
       region_("parameters and trajectories",
-              ParameterVersions::bytes_for(plan.workers, plan.parameter_count) +
+              ParameterVersions::bytes_for(plan.workers, plan.parameter_count, versions_kept(plan, queue_depth)) +
                   TrajectoryQueues::bytes_for(plan.workers, queue_depth, free_segment_bytes(plan))),
-      versions_(region_, plan.workers, plan.parameter_count),
-      queues_(region_, plan.workers, queue_depth, free_segment_bytes(plan)),
+      versions_(region_, plan.workers, plan.parameter_count, versions_kept(plan, queue_depth)),
+      queues_(region_, plan.workers, queue_depth, free_segment_bytes(plan), plan.order),
       account_(plan, queues_, versions_, [&session] { session.ring(session.rank()); }),
       links_(static_cast<std::size_t>(plan.workers)) {}
 
@@ -78,6 +78,11 @@ void MpiActors::publish(std::span<const float> parameters) {
   ledger().add_transfer(Purpose::kWeights, monotonic_seconds() - start_seconds);
   if (begun_.load(std::memory_order_relaxed)) return;
   begun_.store(true);
+  session_.ring(session_.rank());
+}
+
+void MpiActors::open_until(std::uint64_t segments) {
+  queues_.permit_all(segments);
   session_.ring(session_.rank());
 }
 
@@ -228,6 +233,7 @@ void act_at(const ActorPost& post, const CollectionPlan& plan, const ActorFactor
     const PartScope transfer(TimePart::kTransfer);
     if ((permit.flag & kPermitWeightsFollow) != 0) receive(session, post.learner, kWeightsTag, parameters.span());
     environments->charge_step_cost((permit.flag & kPermitCharged) != 0);
+    environments->pass_to_round(static_cast<std::uint64_t>(permit.collecting_seconds));
     const double start_seconds = monotonic_seconds();
     const bool complete = environments->collect(parameters.data(), part, stop);
     const RoundHeader answer{RoundCommand::kCollect, static_cast<std::uint16_t>(complete ? 1 : 0),

@@ -59,6 +59,7 @@ class MpiActors final : public SegmentSource {
   // Spawned actors start one after the other and may never come, so it waits only for the first of them.
   void await_start(const std::atomic<bool>& stop) override;
   void publish(std::span<const float> parameters) override;
+  void open_until(std::uint64_t segments) override;
   bool take(const std::atomic<bool>& stop, Arrival& arrival) override;
   void release(const Arrival& arrival) override;
   void pause(const std::atomic<bool>& stop) override;

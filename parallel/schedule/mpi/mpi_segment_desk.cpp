@@ -7,8 +7,11 @@
 
 namespace prl {
 
-MpiSegmentDesk::MpiSegmentDesk(const MpiSession& session, const MpiServerRanks& ranks)
-    : session_(session), works_(static_cast<std::size_t>(ranks.workers), 1) {
+MpiSegmentDesk::MpiSegmentDesk(const MpiSession& session, const MpiServerRanks& ranks, ExchangeOrder order)
+    : session_(session),
+      works_(static_cast<std::size_t>(ranks.workers), 1),
+      begun_(works_.size(), 0),
+      in_rotation_(order == ExchangeOrder::kRoundRobin) {
   queue_.reserve(works_.size());
 }
 
@@ -44,15 +47,21 @@ bool MpiSegmentDesk::poll() {
   return true;
 }
 
+// Returns whether the worker got an answer, which is a refusal once the segments have ended.
+bool MpiSegmentDesk::begin_if_open(int worker) {
+  std::uint64_t& begun = begun_[static_cast<std::size_t>(worker)];
+  const std::uint64_t ticket = in_rotation_ ? begun * begun_.size() + static_cast<std::uint64_t>(worker) : tickets_;
+  if (!ended_ && ticket >= limit_) return false;
+  answer(worker, kSegmentAnswerTag, !ended_, ticket);
+  if (ended_) return true;
+  ++tickets_;
+  ++begun;
+  works(worker) = 1;
+  return true;
+}
+
 void MpiSegmentDesk::begin_whoever_may() {
-  auto next = queue_.begin();
-  for (; next != queue_.end() && (ended_ || tickets_ < limit_); ++next) {
-    answer(*next, kSegmentAnswerTag, !ended_, tickets_);
-    if (ended_) continue;
-    ++tickets_;
-    works(*next) = 1;
-  }
-  queue_.erase(queue_.begin(), next);
+  std::erase_if(queue_, [this](int worker) { return begin_if_open(worker); });
 }
 
 void MpiSegmentDesk::end_pause() {

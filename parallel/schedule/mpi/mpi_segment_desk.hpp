@@ -9,6 +9,7 @@
 
 #include "parallel/agree/server/mpi_server_messages.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
+#include "parallel/transport/rotation.hpp"
 
 namespace prl {
 
@@ -35,7 +36,7 @@ struct SegmentAnswer {
 class MpiSegmentDesk {
  public:
   // `session` must outlive it.
-  MpiSegmentDesk(const MpiSession& session, const MpiServerRanks& ranks);
+  MpiSegmentDesk(const MpiSession& session, const MpiServerRanks& ranks, ExchangeOrder order = ExchangeOrder::kArrival);
 
   // Takes one call if one has come. Returns whether it did.
   bool poll();
@@ -45,12 +46,15 @@ class MpiSegmentDesk {
  private:
   char& works(int worker) { return works_[static_cast<std::size_t>(worker)]; }
   void answer(int worker, MpiServerTag tag, bool granted, std::uint64_t segment = 0) const;
+  bool begin_if_open(int worker);
   void begin_whoever_may();
   void end_pause();
 
   const MpiSession& session_;
   std::vector<char> works_;  // by worker: whether it is at a segment, or has yet to ask for its first
   std::vector<int> queue_;   // workers that ask for one, the first to ask first
+  std::vector<std::uint64_t> begun_;  // segments, by worker
+  bool in_rotation_;
   std::uint64_t tickets_ = 0;
   std::uint64_t limit_ = 0;
   bool charged_ = true;

@@ -1,6 +1,7 @@
 #include "parallel/schedule/mpi/mpi_segments.hpp"
 
 #include <type_traits>
+#include <utility>
 
 #include "core/accounting/time_account.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
@@ -32,8 +33,8 @@ void send(const MpiSession& session, int to, int tag, const Message& message) {
 
 }  // namespace
 
-MpiSegments::MpiSegments(const MpiSession& session, const MpiServerRanks& ranks)
-    : session_(session), desk_(ranks.desk()) {}
+MpiSegments::MpiSegments(const MpiSession& session, const MpiServerRanks& ranks, ExchangeOrder order)
+    : session_(session), ranks_(ranks), desk_(ranks.desk()), in_rotation_(order == ExchangeOrder::kRoundRobin) {}
 
 bool MpiSegments::begin() {
   if (!asked_) call({SegmentRequest::kBegin});
@@ -45,13 +46,25 @@ bool MpiSegments::begin() {
 }
 
 bool MpiSegments::await_begin() {
+  return await_begin([] {});
+}
+
+bool MpiSegments::await_begin(const std::function<void()>& meanwhile) {
   if (!asked_) call({SegmentRequest::kBegin});
   asked_ = true;
-  session_.waiting().until([&] { return has_answer(); });
+  session_.waiting().until([&] {
+    meanwhile();
+    return has_answer();
+  });
   return begin();
 }
 
 void MpiSegments::finish(const SegmentReport& report) const { send(session_, 0, kSegmentReportTag, report); }
+
+void MpiSegments::end_rotation() {
+  if (!in_rotation_ || std::exchange(ended_rotation_, true)) return;
+  for (int server = 0; server < ranks_.servers; ++server) send(session_, ranks_.rank_of(server), kRotationEndTag, 0);
+}
 
 void MpiSegments::open_until(std::uint64_t limit, bool charge) const {
   call({SegmentRequest::kOpen, charge ? 1 : 0, limit});
@@ -59,7 +72,7 @@ void MpiSegments::open_until(std::uint64_t limit, bool charge) const {
 
 bool MpiSegments::take(SegmentReport& report) {
   if (!has_report()) return false;
-  receive(session_, MPI_ANY_SOURCE, kSegmentReportTag, report);
+  receive(session_, next_reporter(), kSegmentReportTag, report);
   ++taken_;
   return true;
 }
@@ -79,6 +92,7 @@ void MpiSegments::pause(const std::function<void()>& meanwhile) const {
 }
 
 void MpiSegments::end() {
+  end_rotation();
   call({SegmentRequest::kEnd});
   if (asked_) session_.waiting().until([&] { return has_answer(); });
 }
@@ -92,17 +106,25 @@ bool MpiSegments::has_answer() {
   return true;
 }
 
-bool MpiSegments::has_report() const { return arrived(session_, MPI_ANY_SOURCE, kSegmentReportTag); }
+int MpiSegments::next_reporter() const {
+  return in_rotation_ ? static_cast<int>(taken_ % static_cast<std::uint64_t>(ranks_.workers)) : MPI_ANY_SOURCE;
+}
 
-void serve_segments(MpiSegments& segments, FreeWorker& worker, Actor& actor, const std::atomic<bool>& stop) {
+bool MpiSegments::has_report() const { return arrived(session_, next_reporter(), kSegmentReportTag); }
+
+void serve_segments(MpiSegments& segments, FreeWorker& worker, Actor& actor, const std::atomic<bool>& stop,
+                    const std::function<void()>& while_resting) {
   take_role(ThreadRole::kActor);
   take_role(ThreadRole::kLearner);
-  while (segments.await_begin()) {
+  while (segments.await_begin(while_resting)) {
     actor.charge_step_cost(segments.charged());
     worker.pass_to_segment(segments.segment());
     SegmentReport report;
-    if (worker.work(stop, report) || report.failed) segments.finish(report);
+    const bool finished = worker.work(stop, report);
+    if (!finished) segments.end_rotation();
+    if (finished || report.failed) segments.finish(report);
   }
+  segments.end_rotation();
 }
 
 }  // namespace prl

@@ -1,5 +1,6 @@
 // Segments as a worker of an MPI job sees them: it asks the desk (mpi_segment_desk.hpp) for one at a time, and sends a
-// report of each that it has learned from to worker 0, which counts rounds by the reports, in the order of their arrival.
+// report of each that it has learned from to worker 0, which counts rounds by the reports, in the order of their arrival
+// or in the rotation's.
 //
 // What is counted of a segment: a call, an answer and a report of control.
 #pragma once
@@ -21,16 +22,21 @@ class MpiSegments {
   static constexpr int kMessagesOfSegment = 3;
 
   // `session` must outlive it.
-  MpiSegments(const MpiSession& session, const MpiServerRanks& ranks);
+  MpiSegments(const MpiSession& session, const MpiServerRanks& ranks, ExchangeOrder order = ExchangeOrder::kArrival);
 
   // Asks for a segment, unless one is asked for, and returns whether it may be begun. If not, it may later, or never.
   bool begin();
   // The same, waiting until it may begin. Returns false once the segments have ended.
   bool await_begin();
+  // The same, calling `meanwhile` whenever a message may have come.
+  bool await_begin(const std::function<void()>& meanwhile);
   // Of the segment that may be begun: whether steps pay their cost, and its number among those of all workers.
   bool charged() const { return answer_.charged != 0; }
   std::uint64_t segment() const { return answer_.segment; }
   void finish(const SegmentReport& report) const;
+  // Tells the servers that this worker takes no further turn, so that they serve whoever calls. In a rotation, every
+  // worker must call it before it leaves. Further calls do nothing.
+  void end_rotation();
 
   // Worker 0: the segments below `limit` may be begun, by all together; their steps pay their cost or do not.
   void open_until(std::uint64_t limit, bool charge) const;
@@ -40,6 +46,10 @@ class MpiSegments {
   template <typename Done>
   void await_news(const Done& done) {
     session_.waiting().until([&] { return has_answer() || has_report() || done(); });
+  }
+  // Returns once the desk has answered the request for a segment.
+  void await_answer() {
+    session_.waiting().until([this] { return has_answer(); });
   }
   // Reports taken so far.
   std::uint64_t taken() const { return taken_; }
@@ -53,17 +63,24 @@ class MpiSegments {
  private:
   void call(const SegmentCall& call) const;
   bool has_answer();
+  int next_reporter() const;
   bool has_report() const;
 
   const MpiSession& session_;
+  MpiServerRanks ranks_;
   int desk_;  // its rank
+  bool in_rotation_;
+  bool ended_rotation_ = false;
   bool asked_ = false;
   bool answered_ = false;
   SegmentAnswer answer_;
   std::uint64_t taken_ = 0;  // worker 0's
 };
 
-// Segment after segment, until they end. `stop` gives a segment up before any update.
-void serve_segments(MpiSegments& segments, FreeWorker& worker, Actor& actor, const std::atomic<bool>& stop);
+// Segment after segment, until they end. `stop` gives a segment up before any update. `while_resting` is called while
+// the worker waits for its next segment.
+void serve_segments(
+    MpiSegments& segments, FreeWorker& worker, Actor& actor, const std::atomic<bool>& stop,
+    const std::function<void()>& while_resting = [] {});
 
 }  // namespace prl
