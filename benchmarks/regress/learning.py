@@ -34,6 +34,7 @@ _CART_POLE = "--env CartPole-v1 --evaluation-episodes 8"
 # The return of sampled actions rises smoothly, where that of the likeliest ones jumps by luck.
 _SAMPLED = f"{_CART_POLE} --evaluation-action sampled --stop-at-return 100 --steps 200000"
 _PPO = f"--algorithm ppo --preset fast {_SAMPLED} --steps-per-round 2048 --evaluate-every 1"
+_ROTATION = "--collect threads --schedule async --order round-robin"
 _SPREAD = "--env simple_spread_v4 --hidden 16,16 --stop-at-return -23 --evaluate-every 1 --steps 200000"
 _TABLE = "--env RandomMdp-S64-A8 --gamma 0.8 --exploring-starts --episode-limit 10 --look-every 1000 --steps 2000000"
 TASKS = {
@@ -42,14 +43,23 @@ TASKS = {
     "learning/ppo/server": f"{_PPO} --collect processes --workers 2 --agreement server",
     "learning/ppo/gossip": f"{_PPO} --collect processes --workers 2 --agreement gossip",
     "learning/ppo/pipelined": f"{_PPO} --collect threads --workers 1 --schedule pipelined",
+    "learning/ppo/asynchronous-server": f"{_PPO} {_ROTATION} --workers 2 --agreement server",
     "learning/ppo/continuous": "--algorithm ppo --preset fast --env Pendulum-v1 --stop-at-return -700 "
     "--evaluate-every 1 --evaluation-episodes 8 --steps 400000",
     "learning/a2c": f"--algorithm a2c --preset stable {_SAMPLED} --evaluate-every 10",
+    "learning/a2c/a3c": f"--algorithm a2c --preset stable {_SAMPLED} --evaluate-every 10 {_ROTATION} --workers 4 "
+    "--agreement hogwild",
     "learning/vtrace": f"--algorithm vtrace --preset stable {_SAMPLED} --evaluate-every 10",
+    # V-trace's correction matters on this task only with a long lag, large steps and a target that is hard to hold.
+    "learning/vtrace/impala": f"--algorithm vtrace --preset stable {_CART_POLE} --evaluation-action sampled "
+    f"--stop-at-return 300 --steps 300000 --evaluate-every 10 {_ROTATION} --workers 4 --queue-depth 8 "
+    "--learning-rate 0.004",
     "learning/reinforce": f"--algorithm reinforce --preset baseline {_SAMPLED} --evaluate-every 1",
     "learning/trpo": f"--algorithm trpo {_SAMPLED} --evaluate-every 1",
     "learning/dqn": f"--algorithm dqn --preset stable {_CART_POLE} --evaluate-every 1 --stop-at-return 200 "
     "--steps 50000",
+    "learning/dqn/ape-x": f"--algorithm dqn --preset apex-stable {_CART_POLE} --evaluate-every 1 --stop-at-return 200 "
+    f"--steps 50000 {_ROTATION} --workers 2",
     "learning/sac": "--algorithm sac --preset fast --env Pendulum-v1 --stop-at-return -400 "
     "--evaluate-every 4 --evaluation-episodes 8 --steps 20000",
     "learning/ippo": f"--algorithm ippo {_SPREAD}",
