@@ -49,10 +49,10 @@ _LAST = 1000  # the order of a study that gives none
 _OUTSIDE_DEFAULTS = {"timed": True, "hosts": "all", "first_seed": 1}
 
 
-def _shared_out(value: str, workers: int) -> str:
-    """An option's value, in which {8/workers} stands for that quotient, rounded up."""
-    share = re.fullmatch(r"\{(\d+) ?/ ?workers\}", value)
-    return str(math.ceil(int(share[1]) / workers)) if share else value
+def _shared_out(value: str, counts: dict[str, int]) -> str:
+    """An option's value, in which {8/workers} or {8/one_worker_less} stands for that quotient, rounded up."""
+    share = re.fullmatch(r"\{(\d+) ?/ ?(workers|one_worker_less)\}", value)
+    return str(math.ceil(int(share[1]) / counts[share[2]])) if share else value
 
 
 class StudyCell(Configuration):
@@ -120,7 +120,7 @@ class Study:
             for workers in counts if "{workers}" in cell.name else [1]:
                 values = {**sweep_sizes(most_cores), "workers": workers, "all_cores": build.physical_cores}
                 values["one_worker_less"] = max(1, workers - 1)
-                options = tuple((key, _shared_out(fill(value, values), workers)) for key, value in cell.options)
+                options = tuple((key, _shared_out(fill(value, values), values)) for key, value in cell.options)
                 name = fill(cell.name, values)
                 # A group's own cells come before its listed modes, and replace those of the same name.
                 if cell.name not in self.from_mode_lists:

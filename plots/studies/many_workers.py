@@ -1,0 +1,129 @@
+"""The findings and the picture that set each architecture's return over its number of workers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from matplotlib.axes import Axes
+
+from experiments.criteria import kinds
+from experiments.criteria.documents import Documents
+from experiments.planning.study import Study
+from experiments.planning.table import DeclaredTable, Values
+from plots.estimates.estimates import Estimates
+from plots.estimates.measured import Measured
+from plots.figures.canvas import PHONE_INCHES, for_both_widths, open_canvas
+from plots.figures.drawing import BLACK, GREY, PALETTE
+from plots.records import RecordSet
+from plots.render.blocks import Answer, Block, Figure
+from plots.render.formats import with_interval
+from plots.verdicts.rules import Rules
+from prl.records import Record
+
+_WORKERS = (1, 2, 8, 16)
+_CONTROL = "never synchronise"
+_PANELS = {"ppo": "PPO", "actor_critic": "Actor-critic"}
+# The row that is the same computation as a row that the study omits. With one worker, that is the serial algorithm.
+_SAME_AS = {
+    "ppo-gossip-2": "ppo-server-2",
+    "actor_critic-impala-1": "actor_critic-vtrace",
+    "actor_critic-uncorrected-1": "actor_critic-vtrace",
+}
+_SERIAL = {"ppo": "ppo-serial", "actor_critic": "actor_critic-a2c"}
+
+Lines = dict[str, list[Measured]]  # by architecture: its return with each of _WORKERS
+
+
+@kinds.measures(kinds.COUNT)
+def samples_per_update(record: Record) -> float:
+    epochs = record["configuration"]["hyperparameters"].get("epochs", 1)
+    return float(epochs * record["counts"]["environment_steps"] / record["counts"]["updates"])
+
+
+def learning_rate(rules: Rules, row: Values) -> str:
+    return f"{rules.seeds(row['cell'])[0]['configuration']['hyperparameters']['learning_rate']:g}"
+
+
+def lead_over_control(rules: Rules, row: Values) -> Measured | None:
+    return rules.estimates.of("many_workers.lead", row["cell"]) if row["workers"] > 1 else None
+
+
+def _lines(group: str, table: DeclaredTable, estimates: Estimates) -> Lines:
+    lines = {}
+    for row in table.rows:
+        assert isinstance(row, dict)
+        cells = [f"{group}-{row['name']}".format(workers=workers) for workers in _WORKERS]
+        cells[0] = _SAME_AS.get(cells[0], _SERIAL[group])
+        points = [estimates.of("many_workers.return", _SAME_AS.get(cell, cell)) for cell in cells]
+        if "{workers}" in row["name"] and all(points):
+            lines[row["label"]] = [point for point in points if point]
+    return lines
+
+
+def _findings(algorithm: str, lines: Lines) -> Iterator[str]:
+    """Sorts the architectures by whether their intervals overlap the serial run's and the control's."""
+    control = lines[_CONTROL][-1]
+    outcomes: dict[str, list[str]] = {}
+    for label, (serial, *_, most) in lines.items():
+        if label == _CONTROL:
+            continue
+        if most.low > serial.high:
+            outcome = "the return was above the serial run's"
+        elif most.high >= serial.low:
+            outcome = "no difference from the serial run was shown"
+        elif most.low > control.high:
+            outcome = "the return was below the serial run's but above the control's"
+        else:
+            outcome = "the return was below the serial run's, and no lead over the control was shown"
+        outcomes.setdefault(outcome, []).append(label)
+    for outcome, labels in outcomes.items():
+        yield f"{algorithm} with {_WORKERS[-1]} workers: for {', '.join(labels)}, {outcome}."
+
+
+def _draw_panel(axes: Axes, lines: Lines) -> None:
+    colours = dict(zip(lines, PALETTE, strict=False)) | {_CONTROL: GREY}
+    for index, (label, points) in enumerate(lines.items()):
+        # The lines are moved slightly apart, so that their intervals do not hide each other.
+        shift = 1.025 ** (index - len(lines) / 2)
+        places = [1, *(workers * shift for workers in _WORKERS[1:])]
+        axes.plot(places, [point.value for point in points], "o-", color=colours[label], markersize=4)
+        lows = [point.low for point in points]
+        axes.vlines(places, lows, [point.high for point in points], color=colours[label], linewidth=1)
+        axes.plot(1, points[0].value, "o", color=BLACK, zorder=3)
+    axes.set_xscale("log")
+    axes.set_xticks(_WORKERS, ["1\n(serial)", *map(str, _WORKERS[1:])])
+    axes.minorticks_off()
+    bottom, top = axes.get_ylim()
+    height = bottom
+    for label in sorted(lines, key=lambda label: lines[label][-1].value):
+        height = max(lines[label][-1].value, height + 0.055 * (top - bottom))
+        axes.text(1, height, label, color=colours[label], va="center", transform=axes.get_yaxis_transform())
+
+
+def _figure(panels: dict[str, Lines], wide: bool) -> Figure:
+    inches = (11, 4.4) if wide else (PHONE_INCHES, 3.8 * len(panels))
+    grid = {"ncols" if wide else "nrows": len(panels)}
+    with open_canvas("many-workers", inches, "Return on HalfCheetah-v5 after a fixed number of steps", **grid) as canvas:
+        for axes, (title, lines) in zip(canvas.panels, panels.items(), strict=True):
+            _draw_panel(axes, lines)
+            axes.set(title=title, xlabel="workers", ylabel="final return")
+        caption = "Dots are interquartile means over the seeds, and bars are 95 % intervals. The control is grey."
+        return canvas.figure(caption, "Each architecture's final return over its number of workers")
+
+
+def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block]:
+    estimates = Estimates(records, "many_workers.")
+    panels = {}
+    sentences: list[str] = []
+    for (group, algorithm), table in zip(_PANELS.items(), study.views, strict=False):
+        lines = _lines(group, table, estimates)
+        if _CONTROL in lines:
+            panels[algorithm] = lines
+            sentences += _findings(algorithm, lines)
+    for cell in records.runs:
+        if cell.startswith("many_workers.replay-apex"):
+            sooner = estimates.of("many_workers.sooner", cell.removeprefix("many_workers."))
+            if sooner and not sooner.unreached:
+                sentences.append(f"Ape-X's speedup to LunarLander's threshold was {with_interval(sooner)}.")
+    figures = [for_both_widths(lambda wide: _figure(panels, wide))] if panels else []
+    return [Answer(tuple(sentences)), *figures]
