@@ -101,8 +101,12 @@ def dots_figure(
     description: str,
     mark: float | None = 1,
     logarithmic: bool = False,
+    limits: tuple[float, float] | None = None,
 ) -> Figure:
-    """Groups are keyed by a heading and a note, which may be empty. A dotted line stands at `mark`."""
+    """Groups are keyed by a heading and a note, which may be empty. A dotted line stands at `mark`.
+
+    With `limits`, the axis ends there, and an arrow marks each interval that continues.
+    """
     estimates = [dot.estimate for dots in groups.values() for dot in dots if _is_drawn(dot)]
     axis_label = "\n".join(textwrap.fill(line, _BOLD_LETTERS) for line in quantity.splitlines())
 
@@ -115,6 +119,7 @@ def dots_figure(
                     axes.axvline(mark, color=BLACK, linewidth=1, linestyle=":")
                     axes.update_datalim([(mark, 0)])
                 _set_scale(axes, estimates, logarithmic)
+                axes.set_xlim(limits)
             places = dict.fromkeys(canvas.panels, 0.0)
             for (heading, note), dots in groups.items():
                 shortest = min(places, key=places.__getitem__)

@@ -10,7 +10,7 @@ from experiments.planning.table import Values
 from plots.estimates.declared import built_in_studies
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
-from plots.figures.interval_figure import interval_figure
+from plots.figures.interval_figure import Dot, dots_figure
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Block
 from plots.render.formats import NOTHING
@@ -56,4 +56,9 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> li
         f"In {far_below} of the {len(gaps)}, it fell short by more than 10 %.",
     )
     quantity = "median return's difference from the published one, in per cent"
-    return [Answer(sentences), *interval_figure("zoo-returns", quantity, gaps, mark=0)]
+    caption = f"Dots show the {quantity}, and lines show its interval. An arrow marks an interval that continues."
+    # One seed that fails to learn widens an interval by hundreds of per cent, so the medians alone set the scale.
+    reach = 1.5 * max(1.0, *(abs(gap.value) for _, gap in gaps))
+    dots = {("", ""): [Dot(name, gap) for name, gap in gaps]}
+    figure = dots_figure("zoo-returns", dots, quantity, caption, f"The {quantity}", mark=0, limits=(-reach, reach))
+    return [Answer(sentences), figure]
