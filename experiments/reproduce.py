@@ -33,7 +33,7 @@ from experiments.machine.build import BuildError
 from experiments.machine.hosts import check_hosts, hostfile_warnings
 from experiments.criteria.documents import load_documents
 from experiments.planning.estimate import slowness, wall_seconds
-from experiments.running.digest_check import check_digests
+from experiments.running.digest_check import DigestCheck, check_digests
 from experiments.running.earlier_plan import EarlierPlan
 from experiments.running.endings import endings_of
 from experiments.running.execution import Execution, budget_key
@@ -444,7 +444,10 @@ def main(arguments: list[str] | None = None) -> int:
                 if task.is_quick:
                     return _finish_quick(task, failures)
                 report(task)
-                for mismatch in [] if task.outside else check_digests(task.records).first_mismatches:
+                check = DigestCheck() if task.outside else check_digests(task.records)
+                if task.only and (check.matched or check.excused):
+                    print(f"{check.matched} runs ended with the expected parameters.", *check.excuses, sep="\n")
+                for mismatch in check.first_mismatches:
                     print(f"reproduce: {mismatch.sentence}", file=sys.stderr)
                     has_other_parameters = True
     except (ValueError, BuildError, RecordError, Error) as error:

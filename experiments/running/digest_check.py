@@ -52,11 +52,14 @@ class DigestCheck:
         return text if self.passed else f"FAILED: {text}"
 
     @property
+    def excuses(self) -> list[str]:
+        return [f"Excused: {_runs(count)} with another digest, as {why}." for why, count in self.excused.items()]
+
+    @property
     def remarks(self) -> list[str]:
         """A sentence for each kind of run that the verdict does not count."""
-        excused = [f"Excused: {_runs(count)} with another digest, as {why}." for why, count in self.excused.items()]
         unchecked = [f"Not checked: {_runs(count)} {reason}." for reason, count in self.unchecked.items() if count]
-        return [*excused, *unchecked, *([_ADVICE] if self.differing else [])]
+        return [*self.excuses, *unchecked, *([_ADVICE] if self.differing else [])]
 
     @property
     def first_mismatches(self) -> list[Mismatch]:

@@ -1,7 +1,8 @@
 """The digests of the parameters with which the quick profile's runs and the stopwatch's must end (docs/reproducing.md).
 
 A synchronous or pipelined run is bitwise identical to one serial run. expected_digests.json has the options of each
-such serial run with its digest, so all modes of a task are held to the same few entries.
+such serial run with its digest, so all modes of a task are held to the same few entries. A server, gossip and workers
+in round-robin order repeat bitwise too, but equal no serial run, so they have entries of their own.
 """
 
 from __future__ import annotations
@@ -19,9 +20,9 @@ from experiments.costs.calibration import StepCosts
 from experiments.machine.build import Build
 from experiments.machine.interpreter import describe_interpreter
 from experiments.machine.software import is_mujoco_task
-from experiments.planning.profile import FOLDER, Profile
+from experiments.planning.profile import FOLDER, Profile, load_profile
 from experiments.planning.quick import GRID_WORKERS, quick_studies
-from experiments.planning.study import load_studies
+from experiments.planning.study import Study, load_studies
 from experiments.running.freshness import RecordError, read_json, read_run_record, write_json
 from prl.executable import interpreter
 
@@ -60,6 +61,23 @@ def serial_equivalent(arguments: Sequence[str]) -> str:
         del options["all-reduce"]
     omitted = _WITHOUT_EFFECT if "stop-at-return" in options else (*_WITHOUT_EFFECT, *_EVALUATING)
     return " ".join(f"--{name} {value}" for name, value in sorted(options.items()) if name not in omitted)
+
+
+def _repeating_options(arguments: Sequence[str]) -> str:
+    """The options under which a run's digest is stored, or '' if its result is not fixed."""
+    options = _options(arguments)
+    averages = options.get("agreement") in ("server", "gossip") and "schedule" not in options
+    if averages or options.get("order") == "round-robin":
+        return " ".join(f"--{name} {value}" for name, value in sorted(options.items()) if name != "final-episodes")
+    return serial_equivalent(arguments)
+
+
+def checked_runs(study: Study, profile: Profile, build: Build) -> list[list[str]]:
+    """The arguments of the first seeds of the study's untimed cells. The amount `checked_seeds` says how many."""
+    amounts = study.amounts_of(profile)
+    seeds = range(1, amounts.get("checked_seeds", 0) + 1)
+    cells = [cell for cell in study.cells_on(build) if not cell.timed] if seeds else []
+    return [cell.arguments(amounts, seed, StepCosts()) for cell in cells for seed in seeds]
 
 
 def _versions(python: str, *packages: str) -> dict[str, str]:
@@ -113,7 +131,7 @@ class ExpectedDigests:
 
     def of(self, arguments: Sequence[str]) -> dict[str, str]:
         """A run's entry `expected` in the plan. It is empty for a run whose result is not fixed."""
-        serial = serial_equivalent(arguments)
+        serial = _repeating_options(arguments)
         if not serial:
             return {}
         if serial not in self._digests:
@@ -136,10 +154,11 @@ class ExpectedDigests:
 
 
 def serial_runs(profile: Profile, build: Build) -> list[str]:
-    """The serial equivalents of the quick profile's runs on machines of every size, and of the stopwatch's rows."""
+    """The runs with a stored digest: the quick profile's on machines of any size, the stopwatch's and checked seeds."""
     studies = load_studies()
-    found = set()
+    found: set[str] = set()
     for study in studies:
+        found.update(map(_repeating_options, checked_runs(study, load_profile("default"), build)))
         for cell in study.cells_on(build):
             if cell.times_whole_runs:
                 found.add(serial_equivalent(cell.arguments(study.amounts_of(profile), 1, StepCosts())))
@@ -174,7 +193,7 @@ def store_digests(profile: Profile, build: Build) -> None:
     if not _fuses_multiply_add(build):
         raise ValueError("this build has no fused multiply-add, so other machines would not get its digests")
     runs = serial_runs(profile, build)
-    print(f"training {len(runs)} serial runs", flush=True)
+    print(f"training {len(runs)} runs", flush=True)
     with ThreadPoolExecutor(build.real_cores) as pool:
         digests = list(pool.map(lambda options: digest_of_run(build.program, options), runs))
     document: dict[str, Any] = {"schema_version": 1, "kind": _KIND, "platform": this_platform(build)}

@@ -12,7 +12,7 @@ from experiments.planning.runs import Stage, plan_document
 from experiments.planning.study import Study
 from experiments.planning.task import Costs, Task
 from experiments.running.execution import Execution
-from experiments.running.expected_digests import ExpectedDigests
+from experiments.running.expected_digests import ExpectedDigests, checked_runs
 from experiments.running.freshness import read_json
 from experiments.running.stored_steps import add_stored_steps
 
@@ -34,8 +34,9 @@ def postponed_text(execution: Execution) -> str:
 def _add_expected_digests(document: dict[str, Any], task: Task, stages: list[Stage]) -> None:
     """Adds the expected digests to the plan, so that a stored run is compared with those of its own commit."""
     arguments = {}
+    checked = {tuple(words) for study in task.all_studies for words in checked_runs(study, task.profile, task.build)}
     for run in (run for stage in stages for run in stage.runs):
-        if task.is_quick or getattr(run.cell, "times_whole_runs", False):
+        if task.is_quick or getattr(run.cell, "times_whole_runs", False) or run.arguments in checked:
             arguments[run.record] = run.arguments
     if not arguments:
         return

@@ -12,7 +12,7 @@ from experiments.planning.study import Study
 from experiments.planning.table import DeclaredTable, Values
 from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
-from plots.figures.canvas import PHONE_INCHES, for_both_widths, open_canvas
+from plots.figures.canvas import open_canvas
 from plots.figures.drawing import BLACK, GREY, PALETTE
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Block, Figure
@@ -22,7 +22,7 @@ from prl.records import Record
 
 _WORKERS = (1, 2, 8, 16)
 _CONTROL = "never synchronise"
-_PANELS = {"ppo": "PPO", "actor_critic": "Actor-critic"}
+_PANELS = {"ppo": "PPO", "actor_critic": "actor-critic"}
 # The row that is the same computation as a row that the study omits. With one worker, that is the serial algorithm.
 _SAME_AS = {
     "ppo-gossip-2": "ppo-server-2",
@@ -68,16 +68,16 @@ def _findings(algorithm: str, lines: Lines) -> Iterator[str]:
         if label == _CONTROL:
             continue
         if most.low > serial.high:
-            outcome = "the return was above the serial run's"
+            outcome = "ended above the serial run"
         elif most.high >= serial.low:
-            outcome = "no difference from the serial run was shown"
+            outcome = "were not shown to differ from the serial run"
         elif most.low > control.high:
-            outcome = "the return was below the serial run's but above the control's"
+            outcome = "ended below the serial run, but above the control"
         else:
-            outcome = "the return was below the serial run's, and no lead over the control was shown"
+            outcome = "ended below the serial run, and showed no lead over the control"
         outcomes.setdefault(outcome, []).append(label)
     for outcome, labels in outcomes.items():
-        yield f"{algorithm} with {_WORKERS[-1]} workers: for {', '.join(labels)}, {outcome}."
+        yield f"With {_WORKERS[-1]} workers, these {algorithm} architectures {outcome}: {', '.join(labels)}."
 
 
 def _draw_panel(axes: Axes, lines: Lines) -> None:
@@ -100,13 +100,12 @@ def _draw_panel(axes: Axes, lines: Lines) -> None:
         axes.text(1, height, label, color=colours[label], va="center", transform=axes.get_yaxis_transform())
 
 
-def _figure(panels: dict[str, Lines], wide: bool) -> Figure:
-    inches = (11, 4.4) if wide else (PHONE_INCHES, 3.8 * len(panels))
-    grid = {"ncols" if wide else "nrows": len(panels)}
-    with open_canvas("many-workers", inches, "Return on HalfCheetah-v5 after a fixed number of steps", **grid) as canvas:
-        for axes, (title, lines) in zip(canvas.panels, panels.items(), strict=True):
+def _figure(panels: dict[str, Lines]) -> Figure:
+    title = "Return on HalfCheetah-v5 after a fixed number of steps"
+    with open_canvas("many-workers", (5 * len(panels), 4.4), title, ncols=len(panels)) as canvas:
+        for axes, (algorithm, lines) in zip(canvas.panels, panels.items(), strict=True):
             _draw_panel(axes, lines)
-            axes.set(title=title, xlabel="workers", ylabel="final return")
+            axes.set(title=algorithm, xlabel="workers", ylabel="final return")
         caption = "Dots are interquartile means over the seeds, and bars are 95 % intervals. The control is grey."
         return canvas.figure(caption, "Each architecture's final return over its number of workers")
 
@@ -125,5 +124,5 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> li
             sooner = estimates.of("many_workers.sooner", cell.removeprefix("many_workers."))
             if sooner and not sooner.unreached:
                 sentences.append(f"Ape-X's speedup to LunarLander's threshold was {with_interval(sooner)}.")
-    figures = [for_both_widths(lambda wide: _figure(panels, wide))] if panels else []
+    figures = [_figure(panels)] if panels else []
     return [Answer(tuple(sentences)), *figures]

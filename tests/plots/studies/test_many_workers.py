@@ -1,0 +1,134 @@
+"""The study `many_workers`: its rows against theory, its search's rule, and its page from known returns."""
+
+from dataclasses import replace
+from pathlib import Path
+from unittest import mock
+
+import pytest
+import synthetic
+from program import PRL
+
+from experiments.costs.calibration import StepCosts
+from experiments.criteria.documents import load_documents
+from experiments.machine.build import Build
+from experiments.planning.profile import load_profile
+from experiments.planning.study import study_named
+from experiments.running.expected_digests import ExpectedDigests, checked_runs, digest_of_run, record_of_run
+from experiments.tuning import many_workers_search as search
+from plots.records import RecordSet
+from plots.studies.many_workers import samples_per_update, special_blocks
+
+STUDY = study_named("many_workers")
+FULL = load_profile("full")
+
+
+def build_with(cores):
+    return Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE | {"usable_cores": cores}, ())
+
+
+CELLS = {cell.name.removeprefix("many_workers."): cell for cell in STUDY.cells_on(build_with(2))}
+
+
+def short_run(name, **changes):
+    options = dict(CELLS[name].options) | {"steps": "4096", "final-episodes": "0"} | changes
+    return " ".join(f"--{key} {value}" for key, value in options.items())
+
+
+def test_every_row_of_an_algorithm_trains_the_same_whole_rounds():
+    for name, cell in CELLS.items():
+        if not cell.timed:
+            assert int(cell.option("steps")) % int(cell.option("steps-per-round", "2048")) == 0, name
+
+
+@pytest.mark.parametrize("cores", [2, 6, 16])
+def test_no_timed_row_has_more_busy_threads_than_cores(cores):
+    for cell in STUDY.cells_on(build_with(cores)):
+        has_learner = cell.option("schedule") and not cell.option("agreement")
+        if cell.timed and has_learner:
+            assert cell.workers < cores and not cell.option("order")
+        elif cell.timed:
+            assert cell.workers <= cores and not cell.option("order")
+
+
+def test_ape_x_has_an_actor_for_each_other_core_and_is_evaluated_as_often_as_dqn():
+    dqn, apex = (cell for cell in STUDY.cells_on(build_with(6)) if cell.group == "replay")
+    assert apex.workers == 5
+    intervals = {int(cell.option("evaluate-every")) * int(cell.option("steps-per-round")) for cell in (dqn, apex)}
+    assert len(intervals) == 1
+
+
+@pytest.mark.parametrize(
+    ("shown", "omitted"),
+    [
+        ("ppo-server-2", {"agreement": "gossip"}),
+        ("ppo-hogwild-2", {"agreement": "server", "server-takes": "gradients"}),
+    ],
+)
+def test_an_omitted_row_is_the_same_computation_as_a_shown_one(shown, omitted):
+    assert digest_of_run(PRL, short_run(shown)) == digest_of_run(PRL, short_run(shown, **omitted))
+
+
+@pytest.mark.parametrize(("name", "batch"), [("ppo-all-reduce-2", 256), ("ppo-server-16", 2048 / 16)])
+def test_the_batch_is_the_minibatch_or_a_learners_whole_rollout(name, batch):
+    assert samples_per_update(record_of_run(PRL, short_run(name, minibatch="256"))) == batch
+
+
+def test_rows_that_learn_differently_are_checked_against_different_digests():
+    study = replace(STUDY, amounts={"full": {"checked_seeds": 2}})
+    expected = ExpectedDigests(build_with(2))
+    keys = {expected.of(arguments)["serial"] for arguments in checked_runs(study, FULL, build_with(2))}
+    assert len(keys) == 2 * sum(not cell.timed for cell in CELLS.values())
+
+
+def test_the_search_has_none_of_the_reported_seeds():
+    amounts = STUDY.amounts_of(FULL)
+    for cell in CELLS.values():
+        for replicate in range(1, amounts["seeds"] + 1):
+            arguments = cell.arguments(amounts, replicate, StepCosts())
+            assert int(arguments[arguments.index("--seed") + 1]) not in search.SEEDS
+
+
+def searched(name, mean_return):
+    """The tried settings and the winner, if the seeds' returns lie within 400 of mean_return(rate, batch)."""
+
+    def final_return(cell, setting, seed, build, folder):
+        return mean_return(*setting) + 100 * (seed - search.SEEDS[4])
+
+    with mock.patch.object(search, "final_return", final_return):
+        returns = search.search(CELLS[name], build_with(2), Path())
+    return returns, search.chosen(returns, search.DEFAULTS["ppo"])
+
+
+def test_the_search_widens_until_the_winner_has_a_worse_neighbour_on_each_side():
+    returns, winner = searched(
+        "ppo-serial", lambda rate, batch: 1000 * (rate <= 0.005) * rate / 0.001 - 9 * abs(batch - 64)
+    )
+    assert winner == (0.005, 64)
+    assert {(0.012, 64), (0.002, 64), (0.005, 32), (0.005, 128)} <= returns.keys()
+
+
+def test_the_search_keeps_the_default_against_a_lead_within_the_seeds_scatter():
+    returns, winner = searched("ppo-hogwild-8", lambda rate, batch: 100 * (rate == 0.002))
+    assert search.best(returns) == (0.002, 256)
+    assert winner == search.DEFAULTS["ppo"]
+
+
+def test_the_findings_tell_rows_apart_only_where_their_intervals_do_not_overlap():
+    means = {"ppo-serial": 4000, "ppo-all-reduce-16": 3990, "ppo-hogwild-16": 2000, "ppo-gossip-16": 5000}
+    runs = {}
+    for name, cell in CELLS.items():
+        if cell.group == "ppo":
+            returns = [means.get(name, 0) + 10 * seed for seed in range(20)]
+            runs[cell.name] = {seed: {"final_evaluation": {"mean": value}} for seed, value in enumerate(returns)}
+    with mock.patch("matplotlib.figure.Figure.savefig"):
+        answer, figure = special_blocks(STUDY, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
+
+    def sentence_of(label):
+        (sentence,) = (sentence for sentence in answer.items if label in sentence)
+        return sentence
+
+    assert "not shown to differ" in sentence_of("all-reduce")
+    assert "above the control" in sentence_of("Hogwild")
+    assert "above the serial" in sentence_of("gossip")
+    assert "no lead over the control" in sentence_of("asynchronous server")
+    assert figure.name == STUDY.outline.figure
