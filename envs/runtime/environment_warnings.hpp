@@ -39,8 +39,9 @@ enum class WarningKind : std::uint8_t {
   kIdenticalAgents,
   kEarlierInfo,
   kFewerInstances,
+  kNarrowStatistics,
 };
-inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kFewerInstances) + 1;
+inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kNarrowStatistics) + 1;
 
 class EnvironmentWarnings {
  public:

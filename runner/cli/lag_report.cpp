@@ -35,9 +35,25 @@ std::string remedy_for_slow_worker(RunConfiguration c) {
                                                    : "give --order round-robin";
 }
 
+// Whether a worker has under an eighth of an equal share, because its steps are slow. Worker 0 of asynchronous learners
+// always has a ninth (kRoundsAhead), and any worker may deliver its first rollout however slow it is.
+bool contributes_next_to_nothing(const RunConfiguration& c, const TimedWindow& window, std::size_t worker) {
+  constexpr long kPartsOfEqualShare = 8;
+  constexpr double kClearlySlower = 4.0;
+  const long steps = window.worker_steps[worker];
+  const long rollouts = steps / c.steps_per_segment();
+  if (window.rounds < kPartsOfEqualShare || (rollouts - 1) * kPartsOfEqualShare >= window.rounds - 1) return false;
+  // A spawned actor that has not yet started gets a warning of its own.
+  if (steps == 0) return !c.spawn.actors;
+  const auto seconds_per_step = [&window](std::size_t index) {
+    return window.worker_collect_seconds[index] / static_cast<double>(window.worker_steps[index]);
+  };
+  const auto busiest = std::ranges::max_element(window.worker_steps) - window.worker_steps.begin();
+  return seconds_per_step(worker) > kClearlySlower * seconds_per_step(static_cast<std::size_t>(busiest));
+}
+
 std::optional<std::string> slow_worker_warning(const RunConfiguration& c, const TimedWindow& window,
                                                bool run_has_ended) {
-  constexpr long kPartsOfEqualShare = 10;
   // Equal workers get unequal shares of a short run, because each may wait some time slices for a core.
   constexpr double kSecondsOfTimeSlices = 0.05;
   constexpr double kSecondsBeforeEarlyWarning = 60.0;
@@ -45,12 +61,9 @@ std::optional<std::string> slow_worker_warning(const RunConfiguration& c, const 
   std::vector<std::size_t> slow;
   long their_steps = 0;
   for (std::size_t worker = 0; worker < window.worker_steps.size(); ++worker) {
-    const long steps = window.worker_steps[worker];
-    // A spawned actor that has not yet started gets a warning of its own.
-    if (c.spawn.actors && steps == 0) continue;
-    if (steps * c.workers * kPartsOfEqualShare >= window.environment_steps) continue;
+    if (!contributes_next_to_nothing(c, window, worker)) continue;
     slow.push_back(worker);
-    their_steps += steps;
+    their_steps += window.worker_steps[worker];
   }
   if (slow.empty()) return std::nullopt;
   const double workers_per_core = std::max(1.0, static_cast<double>(c.workers) / usable_cores(job_affinity()));

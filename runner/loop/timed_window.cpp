@@ -3,6 +3,15 @@
 #include "core/accounting/time_account.hpp"
 
 namespace prl {
+namespace {
+
+template <typename Number>
+void add_by_worker(const std::vector<Number>& of_round, std::vector<Number>& sums) {
+  sums.resize(of_round.size());
+  for (std::size_t worker = 0; worker < sums.size(); ++worker) sums[worker] += of_round[worker];
+}
+
+}  // namespace
 
 TimedWindow TimedWindow::open() {
   take_role(ThreadRole::kLeader);
@@ -26,9 +35,8 @@ void TimedWindow::add_round(const RoundOutcome& outcome, const RoundRunner& runn
   seconds += outcome.seconds.total();
   ++rounds;
   environment_steps += outcome.environment_steps;
-  worker_steps.resize(outcome.worker_steps.size());
-  for (std::size_t worker = 0; worker < worker_steps.size(); ++worker)
-    worker_steps[worker] += outcome.worker_steps[worker];
+  add_by_worker(outcome.worker_steps, worker_steps);
+  add_by_worker(outcome.worker_collect_seconds, worker_collect_seconds);
   collect.add_round(outcome.worker_collect_seconds);
   thread_gradient_bytes += runner.thread_bytes_of_update() * static_cast<std::uint64_t>(runner.updates_of_round());
 }

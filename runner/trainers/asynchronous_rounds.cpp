@@ -95,6 +95,7 @@ bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& 
   if (!dismissing) {
     resting_ = false;
     disagreement_.reset();
+    diagnostics_of_round_.reset();
     open_until(segments_open_in(configuration_, round_, first_round_));
   }
   for (int taken = 0; taken < configuration_.workers;) {
@@ -109,6 +110,9 @@ bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& 
     } else if (configuration_.in_rotation() && !works_first) {
       await_report(stop);
     } else {
+      if (works_first && first_round_ + local_->worker().segments_done() > round_) {
+        diagnostics_of_round_ = learner_->diagnostics();
+      }
       outcome.seconds.learn += work(stop);
     }
   }

@@ -5,7 +5,7 @@
 // by MPI messages.
 //
 // In round-robin order a round is one segment of each worker. Worker 0 counts a round right after its own segment of the
-// next one, so that what it reports of its own learner repeats too.
+// next one, so that its own parameters at that moment repeat too.
 #pragma once
 
 #include <deque>
@@ -35,7 +35,7 @@ class AsynchronousRounds : public RoundRunner {
   // Waits until no worker is busy, and adds the parameters.
   void add_state(RunState& state) override;
   int updates_of_round() const final { return counts_->updates(); }
-  Diagnostics diagnostics() const final { return learner_->diagnostics(); }
+  Diagnostics diagnostics() const final { return diagnostics_of_round_.value_or(learner_->diagnostics()); }
   std::optional<ReplayCounts> replay_counts() const final { return counts_->replay_counts(); }
   CommunicationLedger communication() final { return counts_->ledger(); }
   void reset_communication() final;
@@ -90,6 +90,7 @@ class AsynchronousRounds : public RoundRunner {
   bool evaluates_average_;
   bool follows_own_;  // what parameters() returns while the workers work
   AsynchronousLearner* local_ = nullptr;
+  std::optional<Diagnostics> diagnostics_of_round_;  // in a rotation, once worker 0 has gone on to the next round
   bool resting_ = false;
   std::optional<double> disagreement_;  // of the resting workers, once seen_ has what they learned
   const Learner* learner_ = nullptr;

@@ -57,9 +57,7 @@ struct GradientServerRanks final : ServerRanks {
 struct MergingServerRanks final : ServerRanks {
   MergingServerRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks,
                      AsynchronousLearner& local)
-      : ServerRanks(c, session, ranks),
-        learner(local),
-        locals(session, merges_seldom(c) ? evaluated_workers(c) : 1, c.agree_every) {
+      : ServerRanks(c, session, ranks), learner(local), locals(session, evaluated_workers(c), c.agree_every) {
     local.make_worker<ServerWorker>(c, servers, c.agree_every, c.solved_return);
   }
   double average(std::span<float> to, UnmeasuredRange /*unmeasured*/) override {

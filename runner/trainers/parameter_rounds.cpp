@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "core/accounting/time_account.hpp"
+#include "envs/registry.hpp"
+#include "envs/runtime/environment_warnings.hpp"
 #include "parallel/agree/share_parameters.hpp"
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/schedule/own_updates.hpp"
@@ -47,7 +49,8 @@ ParameterRounds::ParameterRounds(const RunConfiguration& c, const NetworkLayout&
       agreed_(layout.parameter_count),
       seen_(agreed_.span()),
       episodes_(c.environments / c.workers, c.solved_return, c.stagger_resets),
-      boundary_(c, environments_of(transport.rank(), c.workers, c.environments)) {
+      boundary_(c, environments_of(transport.rank(), c.workers, c.environments)),
+      sample_means_(layout) {
   const EnvironmentRange range = environments_of(transport.rank(), c.workers, c.environments);
   const SegmentLayout blocks = segment_layout(c);
   blocks_ = AlignedBuffer<std::byte>(blocks.block_bytes() * static_cast<std::size_t>(range.count));
@@ -150,6 +153,7 @@ bool ParameterRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& out
   outcome.seconds = {collected - begin, monotonic_seconds() - collected};
   seen_ = members_differ() ? own_.span() : agreed_.span();
   if (members_differ() && configuration_.looks_after(rounds_done_ - 1)) average_members(outcome);
+  if (rounds_done_ == configuration_.warmup_rounds + configuration_.rounds_to_run()) warn_of_narrow_statistics();
   if (configuration_.checkpoint.due_after(rounds_done_)) keep();
   return true;
 }
@@ -162,8 +166,26 @@ void ParameterRounds::await_evaluation() {
 }
 
 void ParameterRounds::learn() {
+  sample_means_.before_learning(own_.span());
   learner_->ingest(SegmentView(segment_.layout(), segment_.bytes(), 0, segment_.count()));
   take_own_updates(*learner_);
+  sample_means_.after_learning(own_.span());
+}
+
+// Only a user's environment can differ between its instances.
+void ParameterRounds::warn_of_narrow_statistics() {
+  EnvironmentWarnings* const warnings = environment_of(configuration_).warnings();
+  if (warnings == nullptr || !configuration_.network.normalise_observations) return;
+  const UntimedScope untimed;
+  const CommunicationLedger before = transport_.ledger();
+  const auto add_up = [this](std::span<double> values) { sums_.add_up(values); };
+  const bool too_narrow = sample_means_.averaged_too_narrowly(seen_, transport_.size(), add_up);
+  transport_.ledger() = before;
+  if (!too_narrow || transport_.rank() != 0) return;
+  warnings->raise(WarningKind::kNarrowStatistics,
+                  "the workers' observations differ, and a synchronous server or gossip only averages their "
+                  "normalisation statistics, so the policy's variances are too small: lower --agree-every, or give "
+                  "--schedule async --order round-robin or --agreement all-reduce, which pool the statistics");
 }
 
 void ParameterRounds::average_members(RoundOutcome& outcome) {

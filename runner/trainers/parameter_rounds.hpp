@@ -25,6 +25,7 @@
 #include "runner/loop/round_runner.hpp"
 #include "runner/trainers/gathered_state.hpp"
 #include "runner/trainers/round_boundary.hpp"
+#include "runner/trainers/sample_means.hpp"
 
 namespace prl {
 
@@ -61,6 +62,8 @@ class ParameterRounds final : public RoundRunner {
   void join_replay_counts();
   // All workers call it; parameters() become the average on worker 0.
   void average_members(RoundOutcome& outcome);
+  // All workers call it after the last round.
+  void warn_of_narrow_statistics();
   bool members_differ() const { return gossips_ || !meeting_due(); }
   bool meeting_due() const { return rounds_done_ % agree_every_ == 0 || rounds_done_ == all_rounds_; }
 
@@ -87,6 +90,7 @@ class ParameterRounds final : public RoundRunner {
   std::unique_ptr<Learner> learner_;
   EpisodeReturns episodes_;
   RoundBoundary boundary_;
+  SampleMeans sample_means_;
   std::optional<ReplayCounts> replay_counts_;
   GatheredState kept_;  // worker 0's, after keep()
 };

@@ -1,4 +1,5 @@
-// The policy of an asynchronous parameter server between its workers' merges.
+// The policy of an asynchronous parameter server whose own parameters lack some of what its workers have learned. That
+// is so between their merges, and after a slow worker's stale merge has undone a part of it.
 //
 //   theta_evaluated = sum_i n_i theta_i / sum_i n_i        for workers that have learned from n_i rollouts
 //
@@ -17,20 +18,23 @@ struct LocalParameters {
   std::uint64_t rollouts = 0;
 };
 
-// Leaves `served`, the server's parameters, as they are if every worker has merged after its last rollout.
+// Leaves `served`, the server's parameters, as they are if every worker has merged after its last rollout, and has
+// had at least half of an equal share.
 inline void include_unmerged(std::span<const LocalParameters> workers, int rollouts_between_merges,
                              std::span<float> served) {
   const auto period = static_cast<std::uint64_t>(rollouts_between_merges);
-  const auto has_merged = [period](const LocalParameters& worker) { return worker.rollouts % period == 0; };
-  if (std::ranges::all_of(workers, has_merged)) return;
-  double rollouts = 0.0;
-  for (const LocalParameters& worker : workers) rollouts += static_cast<double>(worker.rollouts);
+  std::uint64_t rollouts = 0;
+  for (const LocalParameters& worker : workers) rollouts += worker.rollouts;
+  const auto is_up_to_date = [&](const LocalParameters& worker) {
+    return worker.rollouts % period == 0 && 2 * worker.rollouts * workers.size() >= rollouts;
+  };
+  if (std::ranges::all_of(workers, is_up_to_date)) return;
   for (std::size_t k = 0; k < served.size(); ++k) {
     double sum = 0.0;
     for (const LocalParameters& worker : workers) {
       sum += static_cast<double>(worker.rollouts) * static_cast<double>(worker.values[k]);
     }
-    served[k] = static_cast<float>(sum / rollouts);
+    served[k] = static_cast<float>(sum / static_cast<double>(rollouts));
   }
 }
 

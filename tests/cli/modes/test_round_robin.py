@@ -54,7 +54,9 @@ def test_placement_and_delays_change_nothing(tmp_path, options, has_mpi):
 def test_evaluations_and_checkpoints_change_nothing(tmp_path, mode):
     plain = PPO, ROTATION, mode, "--collect threads --workers 2 --rounds 12"
     watched = train(tmp_path, *plain, "--evaluate-every 2 --evaluation-episodes 1 --checkpoint c --checkpoint-every 3")
-    assert watched["parameters_digest"] == train(tmp_path, *plain)["parameters_digest"]
+    unwatched = train(tmp_path, *plain)
+    for part in ("parameters_digest", "diagnostics"):
+        assert watched[part] == unwatched[part]
 
 
 def test_a_target_stops_the_run_at_a_fixed_point(tmp_path):

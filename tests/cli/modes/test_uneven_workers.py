@@ -47,7 +47,7 @@ def test_between_synchronisations_the_policy_is_the_workers_average(tmp_path, mo
     stopped = saved_parameters(tmp_path, options, mode, "--rounds 9 --agree-every 8 --stop-after 3 --checkpoint c")
     assert stopped == pytest.approx(expected, abs=1e-6)
     assert read_json(tmp_path / "record.json")["curve"][-1]["evaluation_return"] == pytest.approx(returns)
-    assert run("train --resume c --stop-after 3 --save-policy run.policy".split(), tmp_path).status == 0
+    assert run(["train", "--resume", "c", "--stop-after", "3", "--save-policy", "run.policy"], tmp_path).status == 0
     assert read_policy(tmp_path / "run.policy")[1] == pytest.approx(expected, abs=1e-6)
 
 
@@ -92,6 +92,43 @@ def test_a_worker_that_contributes_next_to_nothing_is_named(tmp_path, mode):
     (warning,) = train(tmp_path, SLOW, ASYNC, mode)["warnings"]
     assert "worker 1 " in warning
     assert ("--schedule sync" if "gossip" in mode else "--order round-robin") in warning
+
+
+def test_a_slow_worker_0_is_named_although_the_others_wait_for_it(tmp_path):
+    (warning,) = train(tmp_path, SLOW, ASYNC, THREADS, "--agreement hogwild --slow-worker 0:1000 --rounds 45")[
+        "warnings"
+    ]
+    assert "worker 0 " in warning
+
+
+@pytest.mark.parametrize("mode", [THREADS, MPI])
+def test_a_stale_last_merge_does_not_undo_the_policy(tmp_path, mode):
+    """At rate 1, the server ends with the parameters of the worker that merges last, and that one has learned least."""
+    options = f"{UNEVEN}:Late --env-arg lead=790 --algorithm a2c --envs 2 --steps-per-round 16 --rounds 50"
+    record = train(
+        tmp_path,
+        options,
+        ASYNC,
+        mode,
+        "--agreement server --merge-rate 1 --learning-rate 0.01",
+        "--evaluation-action sampled --final-episodes 50 --evaluation-envs 1",
+    )
+    assert record["final_evaluation"]["mean"] > 3.5  # chance earns 2, and the best policy 4
+
+
+@pytest.mark.parametrize(
+    ("mode", "warns"),
+    [
+        (f"{THREADS} --agreement server --agree-every 40", True),
+        (f"{MPI} --agreement gossip --agree-every 50 --stop-after 30", True),
+        (f"{THREADS} --agreement server", False),
+    ],
+)
+def test_averaged_variances_that_are_too_small_get_a_warning(tmp_path, mode, warns):
+    size = "--envs 2 --steps-per-round 128 --rounds 40 --normalise-observations true"
+    variance = saved_parameters(tmp_path, f"{UNEVEN}:Shifted", size, mode)[-2]
+    assert (variance < 20) == warns  # that of all samples is 26
+    assert any("--agree-every" in warning for warning in read_json(tmp_path / "record.json")["warnings"]) == warns
 
 
 def test_equal_shares_get_no_warning(tmp_path):
