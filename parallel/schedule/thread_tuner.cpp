@@ -37,6 +37,10 @@ constexpr double kAllowanceForNoise = 1.25;
 constexpr double kPauseRoundsAfterChange = 100.0;
 // Two threads took as long as one for A2C's update of this length, and longer for shorter ones.
 constexpr double kShortestDividedSeconds = 120e-6;
+// A round has made no update if the last update took this many times as much work as the round's learning phase.
+constexpr double kLeastFactorOfUpdate = 8.0;
+// The tuner stops waiting for the next update once the last one is a smaller share of the time than this.
+constexpr double kLeastShareOfUpdate = 0.05;
 
 constexpr std::array kPhases = {&ThreadCounts::collecting, &ThreadCounts::learning};
 
@@ -95,18 +99,23 @@ void ThreadTuner::run_with(ThreadCounts threads) {
 
 void ThreadTuner::add_round(double seconds, long steps, std::optional<double> learning_seconds) {
   knows_phases_ = learning_seconds.has_value();
-  const auto add_to = [&](Window& window) {
-    const double learning = learning_seconds.value_or(seconds / 2);
-    window.phase_seconds[0] += seconds - learning;
-    window.phase_seconds[1] += learning;
-    window.steps += static_cast<double>(std::max(1L, steps));
-    ++window.rounds;
-  };
+  const double learning = learning_seconds.value_or(seconds / 2);
   age_seconds_ += seconds;
-  add_to(since_change_);
+  period_.add({{seconds - learning, learning}, static_cast<double>(std::max(1L, steps)), 0});
+  const double work = learning * running_.learning;
+  const double work_before = std::exchange(learning_work_, work);
+  const bool skips_update = work * kLeastFactorOfUpdate < update_work_;
+  if (skips_update && period_.seconds() < update_due_seconds_) return;
+  // Only an update that stands out from the round before suggests a period. Otherwise the work may just shrink.
+  update_work_ = knows_phases_ && work > kLeastFactorOfUpdate * work_before ? work : 0.0;
+  update_due_seconds_ = learning / kLeastShareOfUpdate;
+
+  period_.rounds = 1;
+  const Window period = std::exchange(period_, {});
+  since_change_.add(period);
   // The round after a change starts threads and fills caches, which only a long round hides.
-  if (since_change_.rounds == 1 && seconds < 4 * kWindowSeconds) return;
-  add_to(window_);
+  if (since_change_.rounds == 1 && period.seconds() < 4 * kWindowSeconds) return;
+  window_.add(period);
   if (window_.seconds() < kWindowSeconds) return;
 
   const Window window = std::exchange(window_, {});

@@ -11,6 +11,8 @@
 // shortens its pauses. A trial that loses, or wins by more than its threads can explain, may have met such a change. It
 // is therefore judged only once the choice's next window has shown the same work as before.
 //
+// DQN may update only in every few rounds. The rounds up to an update then count as one, so windows span whole periods.
+//
 // Timing alone would never leave a core to another program, since more threads win a larger share of a busy machine.
 // So the threads are also limited to the cores that others leave free. Rollout threads whose steps block are exempt.
 #pragma once
@@ -52,6 +54,12 @@ class ThreadTuner {
     double steps = 0.0;
     long rounds = 0;
 
+    void add(const Window& other) {
+      phase_seconds[0] += other.phase_seconds[0];
+      phase_seconds[1] += other.phase_seconds[1];
+      steps += other.steps;
+      rounds += other.rounds;
+    }
     double seconds() const { return phase_seconds[0] + phase_seconds[1]; }
     double step_seconds() const { return seconds() / steps; }
     double round_seconds() const { return seconds() / static_cast<double>(rounds); }
@@ -93,7 +101,11 @@ class ThreadTuner {
   ThreadCounts chosen_;
   ThreadCounts running_;  // It differs from chosen_ during a trial.
   double age_seconds_ = 0.0;
-  double chosen_at_seconds_ = 0.0;  // the age at which a trial last won, the work changed, or cores became free
+  double chosen_at_seconds_ = 0.0;   // the age at which a trial last won, the work changed, or cores became free
+  double learning_work_ = 0.0;       // the last round's seconds of learning times its threads
+  double update_work_ = 0.0;         // the same of the update that ended the last period
+  double update_due_seconds_ = 0.0;  // the length at which the period ends without an update
+  Window period_;                    // the rounds since the last update
   Window window_;
   Window since_change_;
   std::array<Window, 2> last_windows_{};  // the choice's last two, which are empty at first

@@ -417,13 +417,27 @@ TEST_CASE("an update that is short only because it is divided keeps its threads"
 
 TEST_CASE("a long update in every few rounds does not count as a short one") {
   ThreadTuner tuner({1}, {1, 2});
-  bool has_divided_update = false;
+  int divided_updates = 0;
   run_script(tuner, 2, 400, [&](int round) {
     const bool learns = round % 5 == 4;
-    has_divided_update = has_divided_update || (learns && tuner.threads().learning == 2);
+    if (learns && tuner.threads().learning == 2) ++divided_updates;
     return Work{0.05, learns ? 0.1 : 0.0};
   });
-  CHECK(has_divided_update);
+  CHECK(divided_updates / 80.0 > 0.9);
+}
+
+TEST_CASE("the tuner is nearly as fast as the best numbers if only some rounds learn") {
+  for (const int cores : {2, 8}) {
+    for (const int period : {2, 3, 10}) {
+      for (const double collecting : {0.05, 0.2}) {
+        CAPTURE(cores, period, collecting);
+        ThreadTuner tuner(ladder(cores), ladder(cores));
+        // A round without an update still fills the replay buffer.
+        const auto work = [&](int round) { return Work{collecting, round % period == period - 1 ? 0.4 : 5e-5}; };
+        CHECK(run_script(tuner, cores, 300 * period, work).share_of_best > 0.93);
+      }
+    }
+  }
 }
 
 TEST_CASE("a short update does not delay the threads of steps that block") {
