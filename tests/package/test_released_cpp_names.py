@@ -26,7 +26,17 @@ int main() {
   const std::optional<long> given = options.steps;
   const bool unset = !given && !options.steps && options.epsilon == std::nullopt && options.steps.value_or(1) == 1;
   options.steps *= 2;
-  return !(unset && steps == 100000 && epsilon == "constant:0.1" && *options.steps == 200000);
+  if (!(unset && steps == 100000 && epsilon == "constant:0.1" && *options.steps == 200000)) return 1;
+
+  options.steps.value() = 4;
+  options.steps *= 1.5;
+  ++options.steps;
+  if (static_cast<long>(options.steps) != 7 || options.steps + 1 != 8) return 2;
+  if (options.epsilon + "x" != "constant:0.1x" || "x" + options.epsilon != "xconstant:0.1") return 3;
+  if (options.epsilon.substr(0, options.epsilon.find(':')) != "constant") return 4;
+  options.epsilon.emplace(2, 'a');
+  options.epsilon->append("b");
+  return std::string(options.epsilon) == "aab" && options.epsilon + options.epsilon == "aabaab" ? 0 : 5;
 }
 """
 
