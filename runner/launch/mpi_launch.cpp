@@ -98,6 +98,8 @@ void prepare_to_start_ranks() {
       {"OMPI_MCA_plm", "^slurm,tm,lsf"},
       // Its own words about a death would hide the learner's one line.
       {"OMPI_MCA_orte_execute_quiet", "1"},
+      // If its libevent uses epoll, Open MPI 4.1 with PMIx 4.2 fails about one start in ten after ranks have died.
+      {"EVENT_NOEPOLL", "1"},
   };
   for (const auto& [name, value] : settings) setenv(name, value, 0);
   // Separate jobs talk over TCP, for which Open MPI leaves out the loopback interface even if there is no other.

@@ -2,6 +2,7 @@
 
 import os
 import signal
+from pathlib import Path
 
 import pytest
 from program import Program, command_of, read_json, run, skip_unless_it_spawns, train
@@ -75,3 +76,13 @@ def test_spaces_that_do_not_fit_a_command_line_train_with_a_warning(tmp_path):
     outcome = run(training_words(odd_env("ManyBounds"), SPAWNED, "--workers 1 --rounds 1"), tmp_path)
     assert outcome.status == 0, outcome.errors
     assert outcome.errors.count("--spawn-actors") == 1
+
+
+def test_mpi_runs_without_epoll_with_which_starts_after_a_death_fail_at_random(tmp_path):
+    program = Program(training_words(SPAWNED, "--workers 1 --rounds 1000000 --step-cost wait:200us"), tmp_path)
+    program.await_condition(lambda: "prl-actor" in map(command_of, program.members()), "start its actor")
+    (launcher,) = (pid for pid in program.members() if command_of(pid) == "orted")
+    variables = Path(f"/proc/{launcher}/environ").read_bytes().split(b"\0")
+    program.interrupt()
+    program.finish()
+    assert b"EVENT_NOEPOLL=1" in variables
