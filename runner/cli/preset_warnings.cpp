@@ -73,4 +73,9 @@ std::vector<std::string> preset_warnings(const RulePreset& preset, bool preset_w
   return warnings;
 }
 
+void print_preset_hint(const TrainOptions& options, const RunConfiguration& c) {
+  if (options.given.contains("--preset") || c.preset != "d4" || c.environment != "Pendulum-v1") return;
+  fmt::print("  hint        d4 has a report's settings, which learn slowly: --preset tuned solves Pendulum-v1\n");
+}
+
 }  // namespace prl

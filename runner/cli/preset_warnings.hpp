@@ -13,4 +13,7 @@ namespace prl {
 std::vector<std::string> preset_warnings(const RulePreset& preset, bool preset_was_named, const TrainOptions& options,
                                          const EnvironmentInfo& environment);
 
+// Adds a line to the summary of a run that has the default task and was left with the default preset.
+void print_preset_hint(const TrainOptions& options, const RunConfiguration& configuration);
+
 }  // namespace prl

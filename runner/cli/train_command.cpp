@@ -21,6 +21,7 @@
 #include "runner/cli/lag_report.hpp"
 #include "runner/cli/learner_report.hpp"
 #include "runner/cli/memory_demand.hpp"
+#include "runner/cli/preset_warnings.hpp"
 #include "runner/cli/progress.hpp"
 #include "runner/cli/replay_check.hpp"
 #include "runner/cli/rollout_hints.hpp"
@@ -251,6 +252,7 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
       print_rollout_hint(configuration, result, outputs.contention().total());
     }
     print_learner_limit(configuration);
+    print_preset_hint(options, configuration);
     outputs.contention().print();
     print_files({options.record, options.save_policy, options.save_best_policy, configuration.checkpoint.file,
                  options.trace, options.tensorboard});
