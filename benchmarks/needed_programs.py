@@ -49,7 +49,7 @@ PROGRAMS_WITH = {
 }
 _PROGRAMS_OF_PARTS = {
     *("agreement", "environment_stepping", "layer_products", "plain_rounds", "ppo_update", "simulator_stepping"),
-    *("thread_team", "training_round", "transport", "multiply_add"),
+    *("thread_team", "training_round", "transport", "multiply_add", "bare_stepping"),
 }
 
 

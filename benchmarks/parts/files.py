@@ -44,7 +44,7 @@ def write_page(document: Mapping[str, Any], folder: Path) -> None:
 
 
 def _limit_rows(build: Path) -> list[Benchmark]:
-    programs = [build / "benchmarks/limits/multiply_add"]
+    programs = [build / "benchmarks/limits" / name for name in ("multiply_add", "bare_stepping")]
     names = rows.all_names()
     return [row for row in rows_of_programs(list(filter(Path.exists, programs))) if short_name(row.name) in names]
 

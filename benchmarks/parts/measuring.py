@@ -38,7 +38,7 @@ _SLOW_PROGRAMS = ("ppo_update", "plain_rounds")
 _TIMEOUT_SECONDS = 600.0
 _BARE_STEPS = 4096
 # A bare loop runs right after the program that it is compared with.
-_PLACE_OF = {"multiply_add": "layer_products"}
+_PLACE_OF = {"multiply_add": "layer_products", "bare_stepping": "environment_stepping"}
 
 
 @cache

@@ -57,7 +57,8 @@ HALF_CHEETAH = "simulator/step/HalfCheetah-v5/environments:8/workers:1/sync:256"
 PYTHON_ENVIRONMENTS = ("CartPole-v1", "LunarLander-v3")
 _BUILT_IN = "environment/step/{}/float/environments:1024", "limit/stepping/{}/environments:1024/threads:1"
 _SIMULATOR = "simulator/step/{}/environments:8/workers:1/sync:256", "simulator/bare/{}"
-# The rows of earlier releases' samples. Each has its kind, its name, and the patterns of prl's row and the bare loop's.
+# Scripts read these rows from summary.json, and the page shows them for samples that lack STEPPING's.
+# Each has its kind, its name, and the patterns of prl's row and of the bare loop's.
 ENVIRONMENTS = (
     ("built in", "CartPole-v1", _BUILT_IN),
     ("built in", "Pendulum-v1", _BUILT_IN),
@@ -138,4 +139,5 @@ def all_names() -> set[str]:
     names.update(f"product/{name}/{library}" for name, library in product(PRODUCTS, ("prl", "libtorch")))
     names.update(plain_round(*row) for row in product(modes, ("plain", "prl", BUSY_PLAIN)))
     names.update(name for line in STEPPING for name in (line.row, line.bare_loop) if name)
+    names.update(pattern.format(name) for _, name, patterns in ENVIRONMENTS for pattern in patterns)
     return names

@@ -24,6 +24,9 @@ from experiments.running.freshness import read_run_record
 if TYPE_CHECKING:
     from experiments.released import View
 
+# Selecting a group of an earlier release also selects the group to which some of its configurations have moved.
+_SPLIT_FROM = {"algorithm_seeds.other_seeds": "algorithm_seeds.serial"}
+
 
 @dataclass(frozen=True)
 class Costs:
@@ -97,7 +100,9 @@ class Task:
         """Whether this call runs the stage. The plan keeps all stages, so the report keeps earlier calls' results."""
         if self.only:
             used = [group for study in self.studies if study.name in self.only for group in study.uses]
-            return stage.control or stage.study in self.only or f"{stage.study}.{stage.group}" in (*self.only, *used)
+            group = f"{stage.study}.{stage.group}"
+            names = {stage.study, group, _SPLIT_FROM.get(group)}
+            return stage.control or group in used or not names.isdisjoint(self.only)
         return not any(study.name == stage.study and self.profile.name in study.on_request_in for study in self.studies)
 
     def serving_claims(self, stages: Sequence[Stage]) -> list[Stage]:

@@ -101,6 +101,12 @@ def test_the_manual_has_the_page_of_the_stored_samples():
     assert all((ROOT / "docs" / name).is_file() for name in drawn)
 
 
+def test_the_filter_keeps_every_row_of_an_earlier_release():
+    with unpacked(ROOT / "tests/released/90f9ecc5/parts.tar.xz") as folder:
+        released = json.loads((folder / files.SAMPLES).read_text())["benchmarks"]
+    assert {short_name(row["name"]) for row in released} - rows.all_names() == set()
+
+
 def test_the_samples_of_an_earlier_release_keep_their_figures_and_are_called_so():
     with unpacked(ROOT / "tests/released/90f9ecc5/parts.tar.xz") as folder:
         blocks = page.page(Samples(json.loads((folder / files.SAMPLES).read_text())))

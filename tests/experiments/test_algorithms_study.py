@@ -134,3 +134,14 @@ def test_the_agents_target_lies_halfway_between_standing_still_and_flying_straig
     standing = -0.5 * 25 * nearest.sum(axis=1).mean()
     for group in ("algorithms.mappo", "algorithms.ippo"):
         assert SERIAL[group].target_return == pytest.approx((standing + flying) / 2, abs=0.1)
+
+
+@pytest.mark.parametrize(
+    ("group", "algorithms"),
+    [("serial", {cell.option("algorithm") for cell in OWN}), ("other_seeds", {"dqn", "vtrace", "sarsa"})],
+)
+def test_the_groups_of_the_seeds_select_what_they_did_in_each_release(tmp_path, group, algorithms):
+    words = ["--profile=full", f"--only=algorithm_seeds.{group}", f"--prl={PRL}", f"--output={tmp_path}"]
+    task = reproduce.load_task(reproduce.parse_arguments(words))
+    stages = [stage for stage in task.stages(reproduce.Costs()) if task.chosen(stage) and not stage.control]
+    assert {run.cell.option("algorithm") for stage in stages for run in stage.runs} == algorithms
