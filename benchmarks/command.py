@@ -45,6 +45,7 @@ def _installed_rows(folder: Path, pattern: str) -> list[Benchmark]:
 
 def main() -> int:
     parser = run_all.measuring_parser("prl bench", Path("results/bench"))
+    parser.description = f"{parser.description} In a checkout, it first builds the programs that the filter needs."
     parser.add_argument("pattern", nargs="?", metavar="FILTER", help=f"the same as --filter, as in {_EXAMPLE}")
     build = program().parent
     parser.set_defaults(filter=None, build=build)
