@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from plots.estimates.estimates import Estimates
+from plots.pages.standard.table_data import data_table, estimate_fields
 from plots.records import RecordSet
 from plots.render.blocks import Row, Table, figures_table
 from plots.render.formats import NOTHING, hundredths_with_interval, number, percent, tenths, whole
@@ -19,6 +21,19 @@ def _speedup_cell(training: Training, mode: str) -> str:
     return hundredths_with_interval(speedup) if speedup else NOTHING
 
 
+def _speedup_data(table: Table, trainings: Sequence[Training], modes: list[str]) -> Table:
+    """The CSV file has a plain number in each mode's column. The intervals and the value of --env come last."""
+    rows = []
+    for training, row in zip(trainings, table.rows, strict=True):
+        figures = [getattr(cell, "figure", cell) for cell in row.cells]
+        fields: dict[str, object] = dict(zip(table.columns, figures, strict=True))
+        for mode in modes:
+            for name, field in estimate_fields(MODE_HEADINGS[mode], training.estimate(mode, "run_speedup")).items():
+                fields.setdefault(name, field)
+        rows.append(fields | {"task": training.task.removeprefix("gym:"), "env": training.task})
+    return data_table(rows)
+
+
 def speedup_table(trainings: Sequence[Training], workers: str) -> Table:
     modes = [mode for mode in MODE_HEADINGS if mode != "gpu" or any(mode in training.rows for training in trainings)]
     rows = []
@@ -30,7 +45,8 @@ def speedup_table(trainings: Sequence[Training], workers: str) -> Table:
     headings = [MODE_HEADINGS[mode] for mode in modes]
     columns = ("algorithm", "task", "serial seconds", "time spent collecting", *headings, "target return")
     title = f"Speedup of a whole training over the serial run, with {workers}"
-    return figures_table("algorithms.speedup", title, columns, rows, texts=2)
+    table = figures_table("algorithms.speedup", title, columns, rows, texts=2)
+    return replace(table, data=_speedup_data(table, trainings, modes)) if rows else table
 
 
 def _fresh_cell(records: RecordSet, training: Training) -> str:

@@ -1,8 +1,10 @@
 """The page of the study `algorithms`, from the stored runs of the stopwatch with scripted times."""
 
 import copy
+import csv
 import re
 from dataclasses import replace
+from itertools import product
 from pathlib import Path
 
 import numpy as np
@@ -16,6 +18,8 @@ from experiments.machine.build import Build
 from experiments.planning.study import study_named
 from plots.pages.study import build_page
 from plots.render.blocks import Caveat, Table
+from plots.render.data import table_csv
+from plots.studies.algorithms import readme_tables
 from plots.studies.algorithms.figures import spread_places
 from plots.verdicts.material import gather
 
@@ -144,3 +148,12 @@ def test_the_names_in_the_picture_keep_their_order_and_their_distance():
     for _ in range(50):
         spread = spread_places(sorted(generator.beta(0.3, 0.3, 11)), 0.05)
         assert spread[0] >= 0 and spread[-1] <= 1 and np.diff(spread).min() > 0.05 - 1e-9
+
+
+def test_the_csv_file_has_plain_speedups_and_tasks_and_the_intervals_come_last(reference_records):
+    (table,) = readme_tables(reference_records).values()
+    rows = list(csv.DictReader(table_csv(table).splitlines()))
+    assert list(rows[0])[: len(table.columns)] == list(table.columns)
+    for row, mode in product(rows, ("threads", "processes", "MPI", "auto")):
+        assert float(row[f"{mode}_low"]) - 0.005 <= float(row[mode]) <= float(row[f"{mode}_high"]) + 0.005
+    assert ("Taxi-v4", "gym:Taxi-v4") in [(row["task"], row["env"]) for row in rows]
