@@ -166,7 +166,7 @@ def main(words: list[str]) -> int:
             keys = [Patch(color=colour, label=name) for name, colour in (_ACTIVITIES | _PHASES).items() if name in used]
             figure.legend(handles=keys, loc="outside lower center", ncols=max(1, min(5, len(keys))), frameon=False)
         content = io.BytesIO()
-        figure.savefig(content, format=form, dpi=120)
+        figure.savefig(content, format=form, dpi=120, metadata={"Creator": "prl"} if form == "png" else None)
     write_output(options.output, content.getvalue())
     print(f"wrote {options.output}")
     return 0

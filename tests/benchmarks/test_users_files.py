@@ -100,6 +100,29 @@ def test_an_undated_pdf_is_known_by_its_svg(tmp_path):
         assert is_own(tmp_path / "a.pdf") == own
 
 
+@pytest.mark.parametrize(
+    ("inches", "dpi", "own"),
+    [
+        ((8, 3.6), 120, True),  # learning curves of earlier releases
+        ((8, 0.9 + 0.3 * 2 + 0.4), 120, True),  # a timeline
+        ((8, 3.6 + 0.9 + 0.3 * 3 + 0.4), 120, True),
+        ((6.4, 4.8), 120, False),
+        ((8, 4), 120, False),
+        ((8, 6), 120, False),
+        ((9.6, 4.32), 100, False),
+    ],
+)
+def test_a_picture_without_a_mark_is_prls_only_in_the_sizes_of_earlier_releases(tmp_path, inches, dpi, own):
+    Figure(inches).savefig(tmp_path / "plot.png", dpi=dpi)
+    assert is_own(tmp_path / "plot.png") == own
+
+
+def test_prl_plot_knows_its_picture_by_its_mark(tmp_path, monkeypatch):
+    monkeypatch.setattr("prl.own_files._is_earlier_plot", lambda _: False)
+    assert call(f"prl plot {RELEASE}/ppo.json", tmp_path).returncode == 0
+    assert is_own(tmp_path / "plot.png")
+
+
 def test_the_benchmarks_run_beside_a_users_summary_and_replace_that_of_a_release(tmp_path):
     summary = tmp_path / "summary.json"
     for content in (MINE, (RELEASE / "summary.json").read_text()):
