@@ -26,6 +26,8 @@ if(SKBUILD)
   install(FILES results/machines/amd-epyc-avx2-2-cores.tar.xz DESTINATION lib/results/machines)
   # Every convergence table begins with the result of these seeds.
   install(DIRECTORY results/reference/ppo_seeds/records DESTINATION lib/results/reference/ppo_seeds)
+  # A report names the claims that got another verdict on one of these CPUs.
+  install(FILES results/reference/verdicts_by_cpu.csv DESTINATION lib/results/reference)
   install(FILES requirements.txt requirements-ray.txt DESTINATION lib)
   install(FILES benchmarks/micro/codecs.cpp DESTINATION lib/benchmarks/micro)
   install(FILES benchmarks/micro/support/harness.cpp benchmarks/micro/support/harness.hpp

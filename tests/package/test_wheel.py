@@ -159,6 +159,7 @@ def test_it_plans_the_quick_profile_and_has_its_digests_and_its_reference(call, 
     (suite,) = installed.parent.glob("lib/*/site-packages/prl/_native/lib")
     script = "from plots.pages.quick import REFERENCE; from experiments.running.expected_digests import FILE"
     call("python", "-c", f"{script}; assert REFERENCE.is_file() and FILE.is_file()", PYTHONPATH=str(suite))
+    assert (suite / "results/reference/verdicts_by_cpu.csv").is_file()
 
 
 def test_it_runs_a_study_of_the_user(call, tmp_path):
