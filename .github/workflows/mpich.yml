@@ -18,6 +18,9 @@ permissions:
 
 env:
   PIP_EXTRA_INDEX_URL: ${{ vars.PIP_EXTRA_INDEX_URL || 'https://download.pytorch.org/whl/cpu' }}
+  # conda-forge's MPICH uses UCX, which aborts MPI_Init on runners with Azure's MANA adapter. The other workflows must
+  # not set this, since prl drops its defaults for Open MPI if any UCX_ variable is set.
+  UCX_TLS: self,sm,tcp
 
 defaults:
   run:
