@@ -5,6 +5,7 @@ from __future__ import annotations
 import gc
 import os
 import pickle
+import signal
 import sys
 import tomllib
 from dataclasses import replace
@@ -30,6 +31,9 @@ if os.environ.get("OMP_NUM_THREADS", "1") != "1":
     del os.environ["OMP_NUM_THREADS"]
 # Many tests run at a time, and would crowd on the fastest cores.
 os.environ["PRL_CORES"] = "all"
+# A shell's background job ignores SIGINT, and the programs that tests interrupt would inherit that.
+if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
+    signal.signal(signal.SIGINT, signal.default_int_handler)
 
 # By default Python looks for garbage after every 700 new objects, which slows imports and the loading of records.
 gc.set_threshold(50_000)
