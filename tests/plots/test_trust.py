@@ -5,6 +5,7 @@ import re
 from dataclasses import replace
 
 import pytest
+from program import ROOT
 
 from plots.pages import trust
 from plots.pages.overview import claim_tables
@@ -71,3 +72,9 @@ def test_the_stored_verdicts_include_those_of_the_reference(reference):
     stored = list(csv.reader(trust.STORED_VERDICTS.read_text(encoding="utf-8").splitlines()))
     own = list(csv.reader(table_csv(trust.cpu_table(reference)).splitlines()))
     assert len(own) > 1 and [row for row in own if row not in stored] == []
+
+
+def test_the_verdicts_that_a_release_stored_are_still_read(reference, monkeypatch):
+    monkeypatch.setattr(trust, "STORED_VERDICTS", ROOT / "tests/released/c4ebf77b/verdicts_by_cpu.csv")
+    others = trust.other_verdicts(with_verdicts(reference, {"D4.c2": Kind.INCONCLUSIVE}))["D4.c2"][1:]
+    assert ("4ccfb4d12942", "not comparable") in [row.cells[3:5] for row in others]

@@ -186,11 +186,20 @@ def test_advice_opens_and_is_shown():
     assert advice["advised"]["command"] in text(advice) and with_usual_names(advice["advised"]["mode"]) in page(advice)
 
 
-def test_a_profile_opens_and_has_no_field_that_a_new_one_lacks(tmp_path):
-    new = json.loads(run(["profile", "--env", "CartPole-v1"], tmp_path).output)
-    assert {field for field in fields(prl.load_record(SECOND / "profile.json")) if ".machine" not in field} <= fields(
-        new
-    )
+@pytest.mark.parametrize(("release", "env"), [("1ba96ee3", "CartPole-v1"), ("c4ebf77b", "gym:CartPole-v1")])
+def test_a_profile_opens_and_has_no_field_that_a_new_one_lacks(tmp_path, release, env):
+    old = prl.load_record(RELEASED.with_name(release) / "profile.json")
+    new = json.loads(run(["profile", "--env", env], tmp_path).output)
+    assert {field for field in fields(old) if ".machine" not in field} <= fields(new)
+    assert old.get("replay_check") in (None, new.get("replay_check"))
+
+
+def test_a_checkpoint_hands_on_its_options_for_instances(tmp_path):
+    old = RELEASED.with_name("c4ebf77b") / "instances.checkpoint"
+    record_of(tmp_path, "train", "--resume", old, "--checkpoint", "new.checkpoint")
+    for checkpoint in (old, tmp_path / "new.checkpoint"):
+        options = json.loads(checkpoint.read_bytes().splitlines()[1])["options"]
+        assert (options["worker_index_base"], options["evaluation_envs"], options["env_close_timeout"]) == (0, 3, 7)
 
 
 def test_verdicts_open_and_keep_their_fields_and_ids(tmp_path):

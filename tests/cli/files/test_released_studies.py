@@ -93,3 +93,15 @@ def test_a_study_named_like_one_of_the_suite_keeps_its_name_and_answers_to_both(
         outcome = run([*command.split(), "--study", "algorithms.toml"], tmp_path)
         assert outcome.status == 0, outcome.errors
         assert old.keys() <= estimates_in(tmp_path).keys()
+
+
+def test_a_problem_with_a_first_seed_keeps_its_seeds_and_estimates(tmp_path):
+    folder = tmp_path / "problem"
+    shutil.unpack_archive(RELEASE.with_name("c4ebf77b") / "problem.tar.xz", folder)
+    old = estimates_in(folder)
+    (lost,) = folder.glob("records/*-serial.1-*.json")
+    lost.unlink()
+    outcome = run(["reproduce", "--study=problem/study.toml", "--output=problem", "--only=study.learning"], tmp_path)
+    assert outcome.status == 0, outcome.errors
+    assert finished_runs(folder)["study.learning-serial", 1]["configuration"]["seed"] == 7
+    assert old.keys() <= estimates_in(folder).keys()
