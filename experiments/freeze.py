@@ -35,10 +35,10 @@ from experiments.criteria.documents import load_documents
 from experiments.criteria.judging_code import JudgingCode, named_functions
 from experiments.planning.profile import load_profile
 from experiments.planning.study import Study, load_studies
+from experiments.reference_folder import REFERENCE as REFERENCE
 from experiments.running.freshness import write_json
 
 FILE = FOLDER / "frozen.json"
-REFERENCE = FOLDER.parent / "results" / "reference" / "amd-epyc-avx2-2-cores"
 # This function reads the records and the studies, calls each study's `judge`, and may overrule its verdicts.
 _JUDGES_ALL = "plots.verdicts.material.gather"
 

@@ -1,6 +1,6 @@
 """Copies what a profile's report is made of to a folder that can be kept: records of the plan, without those of other plans.
 
-    python -m experiments.reference --records results/default/records --output results/reference/MACHINE/records
+    python -m experiments.reference --records results/default/records --output results/reference/default/records
 
 The copies have the same content in fewer bytes, rounds as tables (python/prl/row_tables.py). Hosts are renamed host1, host2
 and so on. Exit status: 0, 2 on bad input.
@@ -17,6 +17,7 @@ from typing import Any
 
 from experiments.machine import gpu
 from experiments.costs.calibration import FILE_NAME
+from experiments.reference_folder import current_path
 from experiments.running import settling
 from experiments.running.archive_file import write_archive
 from experiments.running.earlier_plan import calibration_records
@@ -144,7 +145,7 @@ def rename_hosts_in_failures(plan: dict[str, Any], aliases: dict[str, str]) -> N
 
 def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="experiments.reference", description=(__doc__ or "").splitlines()[0])
-    parser.add_argument("--records", type=Path, required=True)
+    parser.add_argument("--records", type=current_path, required=True)
     parser.add_argument("--output", type=Path, required=True, help="a new or empty folder")
     parser.add_argument("--archives", action="store_true", help="write STUDY.tar.xz for each study, and plan.tar.xz")
     parser.add_argument("--thin", default="", metavar="STUDY,...",

@@ -22,7 +22,6 @@ from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parent.parent
-REFERENCE = ROOT / "results/reference/amd-epyc-avx2-2-cores"
 _ERRORS_FILE = "release_errors.json"
 
 
@@ -46,16 +45,11 @@ def _assemble(tree: Path, release: str, build: Path) -> None:
     _git(tree, "restore", f"--source={release}", "--staged", "--worktree", "tests")
     files = _git(ROOT, "ls-files", "-z", "--cached", "--others", "--exclude-standard", ":!tests")
     for name in files.split("\0"):
-        if (ROOT / name).is_file():
+        if (ROOT / name).is_file() or (ROOT / name).is_symlink():
             (tree / name).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy2(ROOT / name, tree / name)
+            shutil.copy2(ROOT / name, tree / name, follow_symlinks=False)
     (tree / "build").symlink_to(build)
     (tree / ".venv").symlink_to(sys.prefix)
-    # The releases' tests read the reference run from a folder that is named after the machine that made it then.
-    if REFERENCE.is_dir():
-        (tree / "results/reference/intel-xeon-avx-512-2-cores").symlink_to(REFERENCE.name)
-        (tree / ".git/info").mkdir(exist_ok=True)
-        (tree / ".git/info/exclude").write_text("/results/reference/intel-xeon-avx-512-2-cores\n", encoding="utf-8")
 
 
 def _failed_tests(release: str, build: Path, pytest_arguments: list[str]) -> dict[str, str]:
@@ -65,8 +59,7 @@ def _failed_tests(release: str, build: Path, pytest_arguments: list[str]) -> dic
         _assemble(tree, release, build)
         command = [sys.executable, "-m", "pytest", "-q", "--continue-on-collection-errors", "-o", "testpaths=tests"]
         command += ["-p", "tools.release_tests", "--tb=long"]
-        # The replay check would add to the steps that those tests count, and use up faults that happen only once.
-        variables = {"PRL_BUILD_DIR": str(build), "PRL_REPLAY_CHECK": "false"}
+        variables = {"PRL_BUILD_DIR": str(build)}
         ended = subprocess.run([*command, *pytest_arguments], cwd=tree, env=os.environ | variables)
         failures = tree / _ERRORS_FILE
         if ended.returncode == 1 and failures.is_file():

@@ -2,7 +2,7 @@
 
     Two threads were [1.5][threads] times as fast.
 
-    [threads]: results/reference/MACHINE/studies/workers.md "workers.speedup:threads-2/serial, from 1.2 to 2"
+    [threads]: results/reference/default/studies/workers.md "workers.speedup:threads-2/serial, from 1.2 to 2"
 
 The target is a page that is made from the stored run with the estimate.
 The sentence is true while the estimate stays in the range.
