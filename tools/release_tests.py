@@ -48,6 +48,11 @@ def _assemble(tree: Path, release: str, build: Path) -> None:
         if (ROOT / name).is_file() or (ROOT / name).is_symlink():
             (tree / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy2(ROOT / name, tree / name, follow_symlinks=False)
+    # The releases' tests take whatever git lists in results/ for a sample file, so git must not list the links there.
+    links = [f"results/reference/{path.name}" for path in tree.glob("results/reference/*") if path.is_symlink()]
+    _git(tree, "update-index", "--force-remove", "--", *links)
+    (tree / ".git/info").mkdir(exist_ok=True)
+    (tree / ".git/info/exclude").write_text("\n".join(links), encoding="utf-8")
     (tree / "build").symlink_to(build)
     (tree / ".venv").symlink_to(sys.prefix)
 

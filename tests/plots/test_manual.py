@@ -58,6 +58,8 @@ def test_every_stored_sample_file_names_its_commit() -> None:
     for name in names.splitlines():
         if name.endswith((".md", ".svg", "verdicts.json")):  # these are made from samples
             continue
+        if (ROOT / name).is_symlink():  # an earlier name of the reference run
+            continue
         if not any(re.fullmatch("[0-9a-f]{12,40}(-modified)?", commit) for commit in commits_in(ROOT / name)):
             untraceable.append(name)
     assert names and not untraceable
