@@ -196,9 +196,10 @@ def test_a_profile_opens_and_has_no_field_that_a_new_one_lacks(tmp_path, release
 
 def test_a_checkpoint_hands_on_its_options_for_instances(tmp_path):
     old = RELEASED.with_name("c4ebf77b") / "instances.checkpoint"
-    record_of(tmp_path, "train", "--resume", old, "--checkpoint", "new.checkpoint")
+    record_of(tmp_path, "train", "--resume", old, "--env", "gym:CartPole-v1", "--checkpoint", "new.checkpoint")
     for checkpoint in (old, tmp_path / "new.checkpoint"):
-        options = json.loads(checkpoint.read_bytes().splitlines()[1])["options"]
+        text = checkpoint.read_bytes().partition(b"\n")[2].decode(errors="replace")
+        options = json.JSONDecoder().raw_decode(text)[0]["options"]
         assert (options["worker_index_base"], options["evaluation_envs"], options["env_close_timeout"]) == (0, 3, 7)
 
 
