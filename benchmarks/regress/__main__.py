@@ -68,7 +68,7 @@ def parse_arguments(words: list[str] | None = None) -> argparse.Namespace:
         action="append",
         default=[],
         metavar="ROWS=REASON",
-        help="let these rows be slower; * matches any text; may be repeated",
+        help="let these rows be slower, or with ROWS<20%% by at most so much; * matches any text; may be repeated",
     )
     parser.add_argument("--strict", action="store_true", help="exit with 1 if a row stays undecided")
     parser.add_argument("--annotate", action="store_true", help="also print the verdict as an annotation of GitHub Actions")

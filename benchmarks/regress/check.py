@@ -237,8 +237,13 @@ def compare_built(
     intended = [*intended, *request.accepted]
     outcome = Outcome(batches, request.measure.threshold, rows, counted, notes, check.findings, intended, request.strict)
     for entry in outcome.intended:
-        if entry.kind == ACCEPTED and not any(map(entry.covers, outcome.named(ACCEPTED))):
+        if entry.kind != ACCEPTED:
+            continue
+        if not any(map(entry.covers, outcome.named(ACCEPTED) + outcome.slower)):
             notes.append(f"a slowdown of `{entry.rows}` is accepted, but no such row was slower")
+        else:
+            limit = "without an upper limit" if entry.at_most is None else f"up to {entry.at_most:g} %"
+            notes.append(f"a slowdown of `{entry.rows}` is accepted {limit}")
     check.findings = outcome.rows
     check.regressions = outcome.slower
     check.seconds = time.monotonic() - started

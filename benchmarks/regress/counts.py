@@ -93,7 +93,8 @@ def cost_findings(base: Mapping[str, float], head: Mapping[str, float]) -> list[
             verdict = FASTER
         change = f"{100 * (head[name] / base[name] - 1):+.1f} %"
         unit = "instructions" if name.startswith("instructions: ") else "bytes"
-        findings.append(Finding(name, verdict, f"{change}, from {base[name]:,.0f} to {head[name]:,.0f} {unit}"))
+        detail = f"{change}, from {base[name]:,.0f} to {head[name]:,.0f} {unit}"
+        findings.append(Finding(name, verdict, detail, head[name] / base[name]))
     return findings
 
 

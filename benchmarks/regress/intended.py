@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+import re
 import tomllib
 from collections import Counter
 from collections.abc import Iterable
@@ -21,15 +23,20 @@ class Intention:
     kind: str
     rows: str
     reason: str
+    at_most: float | None = None  # the largest accepted slowdown, in per cent; None: any
 
     def covers(self, name: str) -> bool:
         return fnmatchcase(name, self.rows)
 
+    def allows(self, ratio: float | None) -> bool:
+        """Whether head may cost `ratio` times as much as the base. A row without a ratio is above every limit."""
+        return self.at_most is None or (ratio is not None and ratio <= 1 + self.at_most / 100)
+
 
 def _is_entry(entry: object) -> bool:
-    if not isinstance(entry, dict) or set(entry) != {"rows", "reason"}:
+    if not isinstance(entry, dict) or set(entry) - {"at_most"} != {"rows", "reason"}:
         return False
-    return all(isinstance(text, str) and text.strip() for text in entry.values())
+    return all(isinstance(text, str) and text.strip() for text in (entry["rows"], entry["reason"]))
 
 
 def read_intended(source: Path) -> list[Intention]:
@@ -46,7 +53,10 @@ def read_intended(source: Path) -> list[Intention]:
         if kind not in (ACCEPTED, REDEFINED) or not isinstance(entries, list):
             raise BenchmarkError(f"{path} has '{kind}', where [[{ACCEPTED}]] or [[{REDEFINED}]] is expected")
         if not all(map(_is_entry, entries)):
-            raise BenchmarkError(f"{path}: each [[{kind}]] needs the two texts `rows` and `reason`, and nothing else")
+            raise BenchmarkError(f"{path}: each [[{kind}]] needs the two texts `rows` and `reason`, and no unknown key")
+        for limit in (entry["at_most"] for entry in entries if "at_most" in entry):
+            if kind != ACCEPTED or type(limit) not in (int, float) or not 0 < limit < math.inf:
+                raise BenchmarkError(f"{path}: `at_most` is for [[{ACCEPTED}]], and takes per cent above 0, such as 20")
         intentions += [Intention(kind, **entry) for entry in entries]
     return intentions
 
@@ -72,6 +82,8 @@ def parse_acceptance(text: str) -> Intention:
     rows, _, reason = text.partition("=")
     if not rows.strip() or not reason.strip():
         raise BenchmarkError(f"--accept '{text}' needs rows and a reason, such as 'returns/gae/*=checks for NaN'")
+    if limited := re.fullmatch(r"(.+)<\s*(\d+\.?\d*)\s*%?\s*", rows):
+        return Intention(ACCEPTED, limited[1].strip(), reason.strip(), float(limited[2]))
     return Intention(ACCEPTED, rows.strip(), reason.strip())
 
 

@@ -144,7 +144,8 @@ def _compare_task(task: str, programs: dict[str, Path], learned: Learned) -> Fin
     detail = f"median steps to target: {medians}"
     if verdict == NOT_SLOWER:
         detail += f"; this only shows that head needs under {100 * (EXCLUDED_FACTOR - 1):g} % more steps"
-    return Finding(task, verdict, detail)
+    ratio = median(steps["head"]) / median(steps["base"])
+    return Finding(task, verdict, detail, ratio if math.isfinite(ratio) else None)
 
 
 def compare_learning(base_prl: Path, head_prl: Path, tasks: Sequence[str]) -> Learned:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from statistics import median
 
 from benchmarks.regress.batches import Batches
@@ -57,11 +57,14 @@ class Outcome:
         """The final verdict on every row, the worst first."""
         rows = []
         for row in [*_timed_findings(self.batches or Batches({}, {}), self.threshold), *self.findings]:
-            reason = reason_for(row.name, ACCEPTED, self.intended)
-            if reason and row.verdict in (SLOWER, UNDECIDED):
-                row = Finding(row.name, ACCEPTED, f"{row.detail}: {reason}")
-            rows.append(row)
+            rows.append(self._with_acceptance(row) if row.verdict in (SLOWER, UNDECIDED) else row)
         return sorted(rows, key=lambda row: _ORDER.index(row.verdict))
+
+    def _with_acceptance(self, row: Finding) -> Finding:
+        entries = [entry for entry in self.intended if entry.kind == ACCEPTED and entry.covers(row.name)]
+        if reason := reason_for(row.name, ACCEPTED, (entry for entry in entries if entry.allows(row.ratio))):
+            return replace(row, verdict=ACCEPTED, detail=f"{row.detail}: {reason}")
+        return replace(row, detail=f"{row.detail}, above the accepted {entries[-1].at_most:g} %") if entries else row
 
     def named(self, verdict: str) -> list[str]:
         return [row.name for row in self.rows if row.verdict == verdict]
@@ -107,7 +110,7 @@ def _timed_findings(batches: Batches, threshold: float) -> list[Finding]:
         if verdict == UNCONFIRMED:
             again = batches.again.get(name)
             verdict = UNDECIDED if again is None or again.ratio.high > 1 + threshold else NOT_SLOWER
-        findings.append(Finding(name, verdict, change_text(comparison.ratio)))
+        findings.append(Finding(name, verdict, change_text(comparison.ratio), comparison.ratio.value))
     return findings
 
 

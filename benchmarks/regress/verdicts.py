@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 SLOWER = "slower"
 FASTER = "faster"
@@ -22,3 +22,4 @@ class Finding:
     name: str
     verdict: str
     detail: str = ""
+    ratio: float | None = field(default=None, compare=False)  # head's cost over the base's

@@ -95,6 +95,36 @@ def test_only_the_named_rows_are_accepted(timed):
         parse_acceptance("sleeps")
 
 
+def test_a_row_is_accepted_only_up_to_its_limit(timed, tmp_path):
+    batches = timed(["sleeps"])
+    percent = 100 * (batches.comparisons["sleeps"].ratio.value - 1)
+    for limit, is_red in ((percent + 1, False), (percent - 1, True)):
+        (tmp_path / FILE).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / FILE).write_text(f"[[accepted]]\nrows = 'sle*'\nreason = 'why'\nat_most = {limit}")
+        accepted = read_intended(tmp_path)
+        assert accepted == [parse_acceptance(f"sle*<{limit}%=why")]
+        assert Outcome(batches, 0.1, (), 0, (), (), accepted).red == is_red
+    costs = cost_findings(
+        {"instructions: a": 100, "instructions: b": 100}, {"instructions: a": 119, "instructions: b": 121}
+    )
+    assert Outcome(None, 0.1, (), 0, (), costs, [parse_acceptance("*<20=why")]).slower == ["instructions: b"]
+
+
+def test_the_projects_accepted_entries_have_limits_and_released_ones_need_none(tmp_path):
+    assert all(entry.at_most for entry in read_intended(Path(__file__).parents[2]) if entry.kind == "accepted")
+    (tmp_path / FILE).parent.mkdir(parents=True)
+    (tmp_path / FILE).write_text("[[accepted]]\nrows = 'a'\nreason = 'why'")
+    assert read_intended(tmp_path)[0].allows(100)
+
+
+@pytest.mark.parametrize("limit", ["0", "-5", "nan", "inf", "true", "'20 %'"])
+def test_a_bad_limit_is_refused(tmp_path, limit):
+    (tmp_path / FILE).parent.mkdir(parents=True)
+    (tmp_path / FILE).write_text(f"[[accepted]]\nrows = 'a'\nreason = 'why'\nat_most = {limit}")
+    with pytest.raises(BenchmarkError, match="at_most"):
+        read_intended(tmp_path)
+
+
 def test_an_entry_counts_only_against_a_base_without_it():
     entries = [Intention("accepted", "a", "why"), Intention("redefined", "b", "why")]
     assert in_force(entries, entries) == []
