@@ -98,3 +98,4 @@ def test_another_kind_of_global_generator_is_isolated_too(before_check):
         fastest_copier()
     np.random.set_bit_generator(np.random.PCG64(1))
     assert_instances_are_isolated(np.random.random)
+    assert_instances_are_isolated(np.random.normal)

@@ -47,6 +47,9 @@ def seeded_reset(environment: Any, seed: int) -> tuple[Any, Any]:
     # The global seed differs from the environment's, or its own call of np.random.seed(seed) would go unnoticed.
     random.seed(seed ^ 3)
     np.random.seed(seed ^ 3)
+    # After np.random.set_bit_generator(), NumPy before 2.5 keeps the spare normal number of the last instance.
+    if type(np.random.mtrand._rand._bit_generator) is not np.random.MT19937:
+        np.random.set_state({**np.random.get_state(legacy=False), "has_gauss": 0, "gauss": 0.0})
     before = pickle.dumps(_states())
     result = environment.reset(seed=seed)
     return result, environment if pickle.dumps(_states()) == before else _Isolated(environment)
