@@ -14,6 +14,8 @@ import time
 
 import gymnasium
 
+CPUS = os.sched_getaffinity(0)
+
 
 class Placed(gymnasium.Env):
     '''Its reward is 1 on the one CPU to which the run is kept too, 0 on several CPUs, and -1000 otherwise.'''
@@ -23,7 +25,9 @@ class Placed(gymnasium.Env):
 
     def __init__(self, sleep, child=False):
         self.sleep = sleep
-        self.child = child and subprocess.Popen(["cat"], stdin=subprocess.PIPE)
+        self.child = child is True and subprocess.Popen(["cat"], stdin=subprocess.PIPE)
+        if child == "ended":
+            os.system("true")
 
     def reset(self, seed=None, options=None):
         time.sleep(self.sleep)
@@ -33,6 +37,34 @@ class Placed(gymnasium.Env):
         time.sleep(self.sleep)
         own = os.sched_getaffinity(0)
         reward = 0 if len(own) > 1 else 1 if own == os.sched_getaffinity(os.getppid()) else -1000
+        return self.observation_space.low, reward, True, False, {}
+
+
+class Starting(Placed):
+    '''Starts a program once it has only one CPU. Its reward is then the fewest CPUs that either has.'''
+
+    program = None
+
+    def step(self, action):
+        if self.program is None and len(os.sched_getaffinity(0)) == 1:
+            self.program = int(subprocess.check_output("sleep 60 > /dev/null & echo $!", shell=True))
+            time.sleep(0.002)
+            return self.observation_space.low, 0, True, False, {}
+        cpus = min(len(os.sched_getaffinity(process)) for process in (0, self.program)) if self.program else 0
+        return self.observation_space.low, cpus, True, False, {}
+
+
+class Moved(Placed):
+    '''Moves the run to another CPU while it shares one. Its reward is -1 if the run has left that CPU.'''
+
+    wanted = None
+
+    def step(self, action):
+        own = os.sched_getaffinity(0)
+        if self.wanted is None and len(own) == 1:
+            self.wanted = {min(CPUS - own)}
+            os.sched_setaffinity(os.getppid(), self.wanted)
+        reward = 0 if self.wanted is None else 1 if os.sched_getaffinity(os.getppid()) == self.wanted else -1
         return self.observation_space.low, reward, True, False, {}
 
 
@@ -66,8 +98,18 @@ def test_long_requests_keep_all_cpus(tmp_path):
     assert rewards_of(tmp_path, sleep=0.002, episodes=32) == {0}
 
 
-def test_an_interpreter_with_a_child_process_keeps_all_cpus(tmp_path):
-    assert rewards_of(tmp_path, "--env-arg", "child=True", sleep=0, episodes=2000) == {0}
+@pytest.mark.parametrize("child", ["True", "ended"])
+def test_an_interpreter_with_a_child_process_keeps_all_cpus(tmp_path, child):
+    assert rewards_of(tmp_path, "--env-arg", f"child={child}", sleep=0, episodes=2000) == {0}
+
+
+def test_a_program_that_inherits_the_one_cpu_gets_all_back(tmp_path):
+    rewards = rewards_of(tmp_path, sleep=0, episodes=2000, name="Starting")
+    assert rewards == {0, len(os.sched_getaffinity(0))}
+
+
+def test_a_mask_that_is_set_during_a_request_stays(tmp_path):
+    assert rewards_of(tmp_path, "--steps-per-round", "2", sleep=0, episodes=2000, name="Moved") == {0, 1}
 
 
 @pytest.mark.parametrize("policy", ["all", "unpinned"])
