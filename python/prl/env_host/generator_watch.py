@@ -47,10 +47,14 @@ def holders_of(environment: Any) -> Iterator[tuple[Any, str, bool]]:
             yield base, kind.__name__, True
 
 
-def _generators_of(environment: Any, with_spaces: bool) -> dict[Any, bool]:
-    """Maps each generator to whether a class or a module holds it."""
+def _generators_of(environment: Any, with_spaces: bool, searched: set[int]) -> dict[Any, bool]:
+    """Maps each generator to whether a class or a module holds it. Those whose id is in `searched` are skipped."""
     found: dict[Any, bool] = {}
     for holder, _, shared in holders_of(environment):
+        if id(holder) in searched:
+            continue
+        if shared:
+            searched.add(id(holder))
         for value in own_values(holder):
             for generator in _generators_in(value, with_spaces):
                 found[generator] = shared or found.get(generator, False)
@@ -115,8 +119,9 @@ class GeneratorWatch:
     def _generators(self, with_spaces: bool) -> dict[Any, bool]:
         """Maps each generator to whether instances share it."""
         held: dict[Any, bool] = {}
+        searched: set[int] = set()  # most of a look's time goes to the classes and modules, which instances share
         for environment in self._environments:
-            for generator, of_class in _generators_of(environment, with_spaces).items():
+            for generator, of_class in _generators_of(environment, with_spaces, searched).items():
                 held[generator] = of_class or generator in held
         return dict.fromkeys(_noted_places(with_spaces), False) | held
 
