@@ -57,6 +57,9 @@ struct SimulatorArrays {
 class EnvironmentError : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
+
+  // A constructor failed, perhaps only because its factory counts instances from 0 and was given numbers from 1.
+  bool may_count_from_zero = false;
 };
 
 // The process that held the environments died. Unlike other errors, this may well not happen again.

@@ -31,6 +31,7 @@ endif()
 include(Mujoco)
 add_library(prl_simulators STATIC
   external/child_process.cpp
+  external/describing_interpreter.cpp
   external/interpreter_policy.cpp
   external/interpreter_pool.cpp
   external/module_interpreter.cpp
@@ -38,7 +39,7 @@ add_library(prl_simulators STATIC
   external/python_host.cpp
   external/python_module.cpp
   external/python_request.cpp
-  external/step_timer.cpp
+  external/replay_check.cpp
   mujoco/tasks.cpp
   multi_agent/simple_spread.cpp
   multi_agent/simple_spread_backend.cpp
@@ -48,7 +49,7 @@ add_library(prl_simulators STATIC
   runtime/simulator_vector_env.cpp
   runtime/simulator_workers.cpp
   tabular/table_backend.cpp)
-target_link_libraries(prl_simulators PUBLIC prl_envs PRIVATE fmt::fmt ${CMAKE_DL_LIBS})
+target_link_libraries(prl_simulators PUBLIC prl_envs PRIVATE fmt::fmt nlohmann_json::nlohmann_json ${CMAKE_DL_LIBS})
 set_source_files_properties(external/python_request.cpp PROPERTIES
   COMPILE_DEFINITIONS "PRL_PROJECT_PYTHON=\"${Python3_EXECUTABLE}\"")
 if(prl_mujoco_root)

@@ -232,9 +232,8 @@ class SimulatorEntry final : public EnvironmentEntry {
     try {
       for (int number = 0; number < instances; ++number) simulators.push_back(context_.backend.start(number, 1, stop));
     } catch (const EnvironmentError& error) {
-      // The host names this option if the factory may count from 0. The instances would then lack its first number.
-      const bool may_be_shifted = std::string_view(error.what()).find("--worker-index-base") != std::string_view::npos;
-      if (simulators.empty() || may_be_shifted) throw;
+      // With a factory that counts from 0, the instances would lack its first number.
+      if (simulators.empty() || error.may_count_from_zero) throw;
     }
     return simulators;
   }

@@ -40,7 +40,7 @@ def one_host_environment() -> dict[str, str]:
         inherited["HWLOC_PLUGINS_BLACKLIST"] = f"{excluded},hwloc_gl".lstrip(",")
     # These programs are timed, and a serial baseline on an efficiency core would inflate every speedup.
     inherited["PRL_CORES"] = inherited.get("PRL_CORES") or "fastest"
-    # The replay check would count towards their seconds. Advice and studies ask for it once, before they time anything.
+    # A user's PRL_REPLAY_CHECK=true would add to their seconds. Advice and studies ask for it once, before they time anything.
     inherited["PRL_REPLAY_CHECK"] = "false"
     return inherited | ONE_HOST_SETTINGS
 

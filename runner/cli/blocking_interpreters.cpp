@@ -83,17 +83,18 @@ int best_interpreters(const RunConfiguration& c, StepTiming timing) {
 }  // namespace
 
 RunConfiguration configure_with_timed_steps(const TrainOptions& options) {
-  StepTimer timer;
-  return configure_with_timed_steps(options, timer);
+  if (!options.base.auto_workers) return going_on(configure(options));
+  DescribingInterpreter describing;
+  return configure_with_timed_steps(options, describing);
 }
 
-RunConfiguration configure_with_timed_steps(const TrainOptions& options, StepTimer& timer) {
-  if (!options.base.auto_workers) return going_on(configure(options));
+RunConfiguration configure_with_timed_steps(const TrainOptions& options, DescribingInterpreter& describing) {
   RunConfiguration c = going_on(configure(options));
+  if (!options.base.auto_workers) return c;
   // Each interpreter would also load a user's module, which takes seconds and hundreds of megabytes.
   const bool may_divide_further = c.workers < c.environments && c.network.module == nullptr;
   if (!is_python_environment(c.environment) || !may_divide_further || !why_one_rollout_thread(c).empty()) return c;
-  if (const std::optional<StepTiming> timing = timer.time_steps(stop_requested())) {
+  if (const std::optional<StepTiming> timing = describing.time_steps(stop_requested())) {
     c.workers = best_interpreters(c, *timing);
   }
   return c;

@@ -10,7 +10,7 @@ namespace prl {
 
 // As going_on(configure(options)), but a run with --workers auto first times some steps and may get more workers.
 RunConfiguration configure_with_timed_steps(const TrainOptions& options);
-// The same, and `timer` keeps the interpreter for further checks.
-RunConfiguration configure_with_timed_steps(const TrainOptions& options, StepTimer& timer);
+// The same, and `describing` keeps the interpreter for further checks.
+RunConfiguration configure_with_timed_steps(const TrainOptions& options, DescribingInterpreter& describing);
 
 }  // namespace prl

@@ -43,9 +43,9 @@ void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
   add_value(command, "--evaluation-instances", options.evaluation_instances, "N",
             "how many of the --evaluation-envs may share one Python interpreter; 0 for as many as in training");
   const char* const replay_check = std::getenv("PRL_REPLAY_CHECK");
-  options.replay_check = replay_check == nullptr || std::string_view(replay_check) != "false";
+  options.replay_check = replay_check != nullptr && std::string_view(replay_check) == "true";
   add_value(command, "--replay-check", options.replay_check, "true|false",
-            "check first that a Python environment follows its seed and that its instances are independent");
+            "first take random actions in a Python environment, to test its seeding and its instances' independence");
   add_value(command, "--first-worker-index", options.first_worker_index, "N",
             "the smallest worker_index that a factory with this parameter gets");
   add_choice<int>(command, "--worker-index-base", options.worker_index_base, {{"0", 0}, {"1", 1}},

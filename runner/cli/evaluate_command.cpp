@@ -7,7 +7,7 @@
 
 #include "core/process/error_text.hpp"
 #include "core/process/warning.hpp"
-#include "envs/external/step_timer.hpp"
+#include "envs/external/describing_interpreter.hpp"
 #include "envs/registry.hpp"
 #include "envs/runtime/simulator_entry.hpp"
 #include "parallel/transport/communication.hpp"
@@ -66,13 +66,15 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
             given.observation_order, given.evaluation_instances, given.table}];
   if (entry == nullptr) {
     given.first_worker_index += kIndicesOfRun * static_cast<int>(open.size() - 1);
-    StepTimer timer;
+    DescribingInterpreter describing;
     entry = open_environment(name, given);
     const bool shares = given.evaluation_instances != 1 && given.evaluation_envs != 1 && options.episodes > 1;
     const ReplayFindings replayed =
-        check_replay(timer.release(), *entry, given, shares ? "--evaluation-instances 1" : "");
+        check_replay(describing.release(), *entry, given, shares ? "--evaluation-instances 1" : "");
+    replayed.print_verdict();
     // Rendering gets no warning here, since people watch their evaluations.
     if (!replayed.failure.empty()) print_warning(replayed.failure);
+    if (!replayed.gave_up.empty()) print_warning(replayed.gave_up);
     if (given.evaluation_instances > 0) entry->set_evaluation_batch(given.evaluation_instances);
     // A policy does not say how many instances its training had, so a single worker keeps as many as it can make.
     // Those get an interpreter each, which a user who has asked for shared interpreters does not want.

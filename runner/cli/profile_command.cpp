@@ -13,7 +13,7 @@
 #include "algorithms/networks/initialisation.hpp"
 #include "core/acting_policy.hpp"
 #include "core/simulator.hpp"
-#include "envs/external/step_timer.hpp"
+#include "envs/external/describing_interpreter.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/replay_check.hpp"
 #include "runner/config/validation_parts.hpp"
@@ -96,12 +96,14 @@ Json distribution(std::vector<double> seconds) {
 }  // namespace
 
 int run_profile(const TrainOptions& options) {
-  StepTimer timer;
+  DescribingInterpreter describing;
   RunConfiguration c = configure(options);
   // The advice that follows a profile tries several environments in one process, even if this run has only one.
   const bool may_grow = c.environments == 1 && c.environment_options.evaluation_envs != 1;
   const std::string separating = may_grow ? "as many --workers as --envs" : options_that_separate(c);
-  const ReplayFindings replayed = check_replay(timer.release(), environment_of(c), c.environment_options, separating);
+  // The runs that follow a profile use each number many times, so a spare one would protect nothing.
+  const ReplayFindings replayed =
+      check_replay(describing.release(), environment_of(c), c.environment_options, separating, /*tries_spare=*/false);
   replayed.add_warnings_to(c.warnings);
   const NetworkLayout layout(c.network);
   const EnvironmentEntry& environment = environment_of(c);
@@ -156,6 +158,8 @@ int run_profile(const TrainOptions& options) {
                                     {"replay_check", replayed.verdict},
                                     {"replay_warning", replayed.failure},
                                     {"rendering_warning", replayed.rendering},
+                                    {"replay_gave_up", replayed.gave_up},
+                                    {"replay_seconds", replayed.seconds},
                                     {"machine", machine_json(describe_machine())}});
   if (options.record.empty()) {
     fmt::print("{}", text);

@@ -44,16 +44,17 @@
 namespace prl {
 namespace {
 
-// Configures the run and checks its environment. Of a run with MPI, only the first rank checks, since it keeps the record.
-RunConfiguration configure_and_check(const TrainOptions& options, double& checking_seconds) {
-  StepTimer timer;
-  RunConfiguration c = configure_with_timed_steps(options, timer);
+// Configures the run, and checks its environment on request. Under MPI only the first rank checks, since it keeps the record.
+RunConfiguration configure_and_check(const TrainOptions& options) {
+  if (!options.base.environment_options.replay_check) return configure_with_timed_steps(options);
+  DescribingInterpreter describing;
+  RunConfiguration c = configure_with_timed_steps(options, describing);
   const bool only_launches = mode_of(c).uses_mpi && launched_ranks() == 0 && !c.spawn.actors;
   if (only_launches || launched_rank() > 0 || !c.spawn.place.empty()) return c;
   const ReplayFindings found =
-      check_replay(timer.release(), environment_of(c), c.environment_options, options_that_separate(c));
+      check_replay(describing.release(), environment_of(c), c.environment_options, options_that_separate(c));
   found.add_warnings_to(c.warnings);
-  checking_seconds = found.seconds;
+  if (options.progress != ProgressStyle::kNone) found.print_verdict();
   return c;
 }
 
@@ -148,8 +149,7 @@ void announce(const TrainOptions& options, const RunConfiguration& c, const Netw
 int run_train(const TrainOptions& options, const std::vector<std::string>& arguments) {
   const double begin = monotonic_seconds();
   end_with_giver_of_turns();
-  double checking_seconds = 0.0;
-  RunConfiguration configuration = configure_and_check(options, checking_seconds);
+  RunConfiguration configuration = configure_and_check(options);
   if (configuration.spawn.actors && configuration.spawn.place.empty()) {
     configuration.spawn.command = actor_command(options.parsed_words.empty() ? arguments : options.parsed_words);
   }
@@ -182,7 +182,7 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     for (const std::string& warning : configuration.warnings) print_warning(warning);
     Progress progress(options.progress, configuration.rounds_to_run(), configuration.warmup_rounds,
                       rounds_done_before(configuration));
-    const double start_up_seconds = monotonic_seconds() - begin - checking_seconds;
+    const double start_up_seconds = monotonic_seconds() - begin;
     if (other) other->hand_over_learner(rounds);
     std::optional<TensorBoardLog> board;
     if (!options.tensorboard.empty()) board.emplace(options.tensorboard, configuration);
@@ -251,6 +251,7 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
       print_rollout_hint(configuration, result, outputs.contention().total());
     }
     print_learner_limit(configuration);
+    print_replay_hint(configuration, result);
     outputs.contention().print();
     print_files({options.record, options.save_policy, options.save_best_policy, configuration.checkpoint.file,
                  options.trace, options.tensorboard});

@@ -39,7 +39,7 @@ struct EnvironmentOptions {
   std::optional<int> worker_index_base = {};  // envs/external/python_request.hpp
   int evaluation_envs = 0;                    // the instances that an evaluation makes; 0: kEvaluationBatch
   double close_seconds = kDefaultCloseTimeout;
-  bool replay_check = true;  // runner/cli/replay_check.hpp
+  bool replay_check = false;  // runner/cli/replay_check.hpp
 
   // The arguments sorted by key, with the last value of each. Throws UsageError.
   std::vector<std::string> keyword_arguments() const;

@@ -3,7 +3,6 @@
 import ctypes
 import importlib
 import os
-import signal
 import subprocess
 import sys
 import time
@@ -239,11 +238,6 @@ class Unserved(Side):
         self.fault = fault if worker_index > 99 else None
         if self.fault == "exit":
             os._exit(1)
-        if self.fault == "deaf":
-            signal.signal(signal.SIGALRM, signal.SIG_IGN)
-            time.sleep(3600)
-        if self.fault == "note":
-            Path("limit").write_text(f"{signal.getitimer(signal.ITIMER_REAL)[0]} {time.monotonic()}")
 
     def reset(self, **keywords):
         if self.fault == "reset":
@@ -265,6 +259,47 @@ class SecondNeverSteps(Unserved):
             self.fault = "step"
         if worker_index == 0:
             os.environ["HOLDS_NUMBER_0"] = "yes"
+
+
+class Logged(Side):
+    """Writes the first letter of each call into a file that is named by its number."""
+
+    def __init__(self, worker_index):
+        super().__init__()
+        self.log = Path(f"{worker_index}.calls")
+        self.note("i")
+
+    def note(self, letter):
+        with self.log.open("a") as log:
+            log.write(letter)
+
+    def reset(self, **keywords):
+        self.note("r")
+        return super().reset(**keywords)
+
+    def step(self, action):
+        self.note("s")
+        return super().step(action)
+
+    def close(self):
+        self.note("c")
+
+
+class Locked(Side):
+    """Holds a lock file. Its very first step waits for a program, and outlasts the check's time, which it shortens."""
+
+    def __init__(self):
+        super().__init__()
+        Path("lock").touch(exist_ok=False)
+        sys.modules["prl.env_host.replay"]._SECONDS_ALONE = 0.1
+
+    def step(self, action):
+        if not Path("finished").exists():
+            os.system("sleep 0.3; touch finished")
+        return super().step(action)
+
+    def close(self):
+        Path("lock").unlink()
 
 
 def from_one(worker_index):

@@ -37,8 +37,6 @@ def user_env(folder, name, **arguments):
     """The options that name an environment of tests/support/user_envs.py, which is put into `folder`."""
     shutil.copy(ROOT / "tests/support/user_envs.py", folder)
     given = [f"--env-arg {key}={value}" for key, value in arguments.items()]
-    if name == "Faulty":
-        given.append("--replay-check false")  # the check would meet the fault first, and some happen only once
     return " ".join([f"--env py:user_envs.py:{name}", *given])
 
 

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable
-from typing import Any
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from prl.env_host.shared_batch import SharedBatch
 
 VARIABLE = "PRL_ACTING_LIBRARY"
 
@@ -64,7 +67,20 @@ def load_policy(memory: int, module: tuple[int, Callable[[], None]] | None = Non
         return None
 
 
+def open_steps(memory: int, shared: SharedBatch) -> bool:
+    """Shows the library the shared batch, and returns whether the library could be loaded."""
+    if not (path := os.environ.get(VARIABLE)):
+        return False
+    try:
+        import ctypes
+
+        shape = (*shared.observations.shape, shared.actions.shape[1], shared.infos.shape[1])
+        return bool(ctypes.PyDLL(path).prl_open_steps(memory, *shape))
+    except (ImportError, OSError, AttributeError):
+        return False
+
+
 def load_step_all() -> StepAll:
-    """The library's loop over the environments. It may be called once load_policy() has succeeded."""
+    """The library's loop over the environments. It may be called once open_steps() has succeeded."""
     step_all: StepAll = _built_in("prl_make_step_all")
     return step_all

@@ -124,6 +124,9 @@ class Batch:
         self._whole_rows = [row.data for row in shared.observations]
         self._final_rows = [row.data for row in shared.final_observations]
         self._chosen = shared.actions.reshape(-1).data
+        self._result_taker = functools.partial(self._take_result, shared)
+        # The library keeps neither the lengths nor the infos of episodes, so it resets only if those are not needed.
+        self._reset_taker = None if self._time_limit or self._info_keys else self._begin
         return shared
 
     def stop_watching(self) -> None:
@@ -132,26 +135,24 @@ class Batch:
         self._late_use.next_look = self._generators.next_look = self._variables.next_look = -1
 
     def use_native_steps(self, step_all: StepAll) -> None:
-        self._native_step_all = step_all
+        """Leaves steps to the library, which copies nothing but plain vectors. Call it after map()."""
+        if (self._has_float64_vectors or all(self._rows)) and self._found.masks is None:
+            self._native_step_all = step_all
 
     def run(self, shared: SharedBatch, again: Callable[[], int] = bool) -> None:
         """Carries out the shared commands, and repeats that for as long as again() returns true."""
-        take_result = functools.partial(self._take_result, shared)
-        # The library keeps neither the lengths nor the infos of episodes, so it resets only if those are not needed.
-        take_reset = None if self._time_limit or self._info_keys else self._begin
-        # The library seeds no environment, and it copies nothing but plain vectors.
-        has_vectors = self._has_float64_vectors or all(self._rows)
-        suits_library = min(shared.commands) >= STEP and has_vectors and self._found.masks is None
-        step_all = self._native_step_all if suits_library else None
-        are_choices = bool(self._choices)
+        # The library steps every environment, and seeds none.
+        step_all = self._native_step_all if min(shared.commands) >= STEP else None
         while True:
             self._steps += 1
             try:
                 if step_all is None or self._late_mask.left:
                     self._run_commands(shared)
+                elif self._choice_list:
+                    step_all(self._seeded, self._choice_list, True, self._result_taker, self._reset_taker)
                 else:
-                    actions = self._choice_list if are_choices else self._read_actions(shared.actions)
-                    step_all(self._seeded, actions, are_choices, take_result, take_reset)
+                    actions = self._read_actions(shared.actions)
+                    step_all(self._seeded, actions, False, self._result_taker, self._reset_taker)
             except ValueError as error:
                 # A wrapper fails to unpack the old API's four values before they get here.
                 if "expected 5, got 4" in str(error):
@@ -195,7 +196,7 @@ class Batch:
                     row[:] = observation  # takes only float32 of the row's own shape
                 except (TypeError, ValueError, NotImplementedError):
                     self._writers[i](observation)
-                    self._rows[i] = None
+                    self._rows[i] = self._native_step_all = None
         except Exception as error:
             # Nothing is learned from a terminal observation, so it may be anything.
             if not np.all(terminated):

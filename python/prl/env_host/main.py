@@ -15,7 +15,7 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from prl.env_host import caller, ending, script_names, warn
-from prl.env_host.acting import load_policy, load_step_all
+from prl.env_host.acting import load_policy, load_step_all, open_steps
 from prl.env_host.errors import ContractError, explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
 from prl.env_host.mujoco_timers import stop_mujoco_timers
@@ -33,7 +33,7 @@ MODULE_MEMORY = 7
 # The same signals as in parallel/transport/stop_signals.hpp.
 STOP_SIGNALS = ("SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGXCPU")
 _SLOW_EXIT_SECONDS = 1.0
-_LONGEST_NUMBER = 16
+_LONGEST_REQUEST = 4096
 
 
 def answer(text: str) -> None:
@@ -107,7 +107,7 @@ def _host(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
     from prl.env_host.constructor_seeds import ConstructorSeeds
     from prl.env_host.instance_check import instance_warnings
     from prl.env_host.loading import Factory, is_vector, keywords_of
-    from prl.env_host.numbering import advice_if_failing, base_warnings
+    from prl.env_host.numbering import advice_if_failing, base_warnings, may_count_from_zero
     from prl.env_host.replay import Hosted
     from prl.env_host.unseeded_generators import start_noting, start_noting_spaces, watch_global_seeds
     from prl.env_host.vector_batch import VectorBatch
@@ -137,13 +137,14 @@ def _host(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
 
     environments: list[Any] = []
     closing.callback(_tell_limit, setting.close_seconds)  # for the interpreter's exit, which comes last
+    constructing = "Z" if may_count_from_zero(factory, setting) else "P"
     for index in range(first, first + count):
-        answer("P" + advice_if_failing(factory, setting, index))
+        answer(constructing + advice_if_failing(factory, setting, index))
         try:
             with seeding.constructing(index):
                 made = factory.single(factory.call(index)) if environments else factory.first(index, count)
         except LookupError:
-            answer("P" + advice_if_failing(factory, setting, index, may_be_scarce=False))
+            answer(constructing + advice_if_failing(factory, setting, index, may_be_scarce=False))
             raise
         answer("P")
         if is_vector(made):
@@ -197,19 +198,14 @@ def _serve_module_alone() -> None:
 def _serve_examination(request: bytes, hosted: Hosted, shared: Any, time_limit: int, began: float) -> None:
     """Serves the requests to the interpreter that has described the spaces."""
     from prl.env_host.replay import ReplayCheck
+    from prl.env_host.step_timing import time_steps
 
-    check = ReplayCheck(hosted, shared, time_limit, began)
     while request:
         if request == b"t":
-            from prl.env_host.step_timing import time_steps
-
             answer("D" + time_steps(hosted.batch, shared, time_limit, lambda: answer("P")))
-        elif request == b"v":
-            answer("D" + check.alone())
-        elif request == b"s":
-            answer("D" + check.make_spare())
         else:
-            answer("D" + check.beside_another(int(os.read(REQUESTS, _LONGEST_NUMBER))))
+            check = ReplayCheck(hosted, shared, time_limit, began)
+            check.serve(os.read(REQUESTS, _LONGEST_REQUEST), lambda findings: answer("D" + findings))
         request = await_request(b"")
 
 
@@ -228,6 +224,8 @@ def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
     if first_request in (b"t", b"v"):
         _serve_examination(first_request, hosted, shared, split_words(arguments)[0].time_limit, began)
         return
+    if hasattr(batch, "use_native_steps") and open_steps(MEMORY, shared):
+        batch.use_native_steps(load_step_all())
     run = batch.run
     advance, last_answer = None, b"\0"
     of_module: dict[bytes, Callable[[], Any]] = {}
@@ -237,8 +235,6 @@ def serve(name: str, count: int, arguments: Sequence[str], closing: contextlib.E
         if request == b"l":
             advance = load_policy(MEMORY, (MODULE_MEMORY, of_module[b"i"]) if of_module else None)
             last_answer = b"\0" if advance else b"N\0"
-            if advance and hasattr(batch, "use_native_steps"):
-                batch.use_native_steps(load_step_all())
         elif request == b"a" and advance:
             advance()
             run(shared, advance)

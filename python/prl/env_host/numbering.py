@@ -6,6 +6,7 @@ from prl.env_host.loading import INDEX, Factory
 from prl.env_host.setting import Setting
 
 _FEWER = "; fewer --envs or --evaluation-envs need fewer numbers"
+_FROM_ZERO = "; give --worker-index-base 0 if the factory counts from 0"
 _READS_SPACES = (
     ", as prl first makes an instance with that number to read the spaces; if the numbers must begin at 1, give "
     "--first-worker-index 1 --worker-index-base 0"
@@ -32,6 +33,11 @@ def base_warnings(factory: Factory, setting: Setting) -> tuple[str, ...]:
     )
 
 
+def may_count_from_zero(factory: Factory, setting: Setting) -> bool:
+    """Whether the factory gets numbers from 1, and the user has not said where it expects them to begin."""
+    return factory.takes_index() and setting.index_base is None
+
+
 def advice_if_failing(factory: Factory, setting: Setting, index: int, may_be_scarce: bool = True) -> str:
     """What prl appends to the error if the constructor of that instance raises, crashes or hangs."""
     parameters = factory.index_parameters()
@@ -40,6 +46,5 @@ def advice_if_failing(factory: Factory, setting: Setting, index: int, may_be_sca
         return f"; an earlier instance could be made: {own_port}{_ONE_AT_A_TIME}" if setting.described else ""
     if index == 0 and not setting.described:
         return "" if may_be_scarce else f"; its {parameters[0]} was 0{_READS_SPACES}"
-    # envs/runtime/simulator_entry.cpp looks for this option's name.
-    from_zero = "; give --worker-index-base 0 if the factory counts from 0" if setting.index_base is None else ""
+    from_zero = _FROM_ZERO if may_count_from_zero(factory, setting) else ""
     return f"{from_zero}; its {parameters[0]} was {index}{_ONE_AT_A_TIME if may_be_scarce else _FEWER}"

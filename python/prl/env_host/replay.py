@@ -1,12 +1,14 @@
 """The replay check: does one seed with the same actions give the same episodes twice, also beside a second instance?
 
 It steps instances as the training does, in the interpreter that has described the spaces and is never trained in.
-runner/cli/replay_check.cpp limits its time, and words the warnings.
+envs/external/replay_check.cpp asks for it, and ends a call of the environment that outlasts --env-timeout.
 """
 
 from __future__ import annotations
 
 import contextlib
+import json
+import math
 import os
 import tempfile
 import time
@@ -18,8 +20,10 @@ import numpy as np
 from numpy.typing import NDArray
 
 from prl.env_host import ending, warn
+from prl.env_host.errors import explain
 from prl.env_host.random_player import RandomPlayer
 from prl.env_host.rendering import rendering_warning
+from prl.env_host.replay_warnings import GAVE_UP, failure_warning
 from prl.env_host.shared_batch import SharedBatch
 from prl.env_host.solver_drift import exceeds_drift, is_drift
 from prl.env_host.warn import Kind, layers_of, wrapper_warnings
@@ -37,8 +41,33 @@ _KEPT_VALUES = 16384
 # The second instance's number lies above those of training and evaluation, and below those of spawned actors and of the
 # next worker of prl tune (envs/README.md).
 _SPARE_OFFSET = 900
-# The second instance gets this time plus twice the loading time of the first. replay_check.cpp waits a little longer.
-_SECONDS_FOR_SPARE = 0.2
+# After this time, counted from the end of its first reset, an instance that plays alone gets no further call.
+_SECONDS_ALONE = 10.0
+# If loading and replaying one instance took longer, a second one is not worth the wait.
+_LONGEST_LOADING_SECONDS = 20.0
+
+
+class _Request(NamedTuple):
+    """As ReplayRequest in envs/external/replay_check.hpp."""
+
+    separating: str = ""
+    offset: int = 1
+    tries_spare: bool = True
+    timeout_seconds: float = 0.0
+
+
+class _Player(RandomPlayer):
+    """Announces each call of the environment before it begins."""
+
+    announce: Callable[[], None]
+
+    def reset(self, seed: int) -> None:
+        self.announce()
+        super().reset(seed)
+
+    def step(self, truncate: bool = False) -> float:
+        self.announce()
+        return super().step(truncate)
 
 
 class _Step(NamedTuple):
@@ -129,37 +158,71 @@ def _generator_of(environment: Any) -> Any:
 
 
 class ReplayCheck:
-    """Each public method returns the answer to one request: a verdict, the seconds so far, and what else was found."""
+    """serve() runs the stages alone(), make_spare() and beside_another(), each of which returns a verdict."""
 
     def __init__(self, hosted: Hosted, shared: SharedBatch, time_limit: int, began: float) -> None:
         self._batch, self._environment, self._make_another, self._takes_index, self._render_mode = hosted
         self._began = began  # when the interpreter began to load
-        self._loading_seconds = time.monotonic() - began
         self._time_limit = time_limit
-        self._player = RandomPlayer(self._batch, shared, time_limit)
+        self._request = _Request()
+        self._send: Callable[[str], object] = len
+        self._player = _Player(self._batch, shared, time_limit)
+        self._player.announce = self._announce_call
         self._spare: RandomPlayer | None = None
         self._steps: list[_Step] = []
         self._again: list[_Step] = []
+        self._deadline = math.inf  # for the beginning of a call
+        self._is_beside_another = False
         self._rendering = ""
-        self._cause = (-1, "")  # a watch's warning, which is sent between the requests and would be lost
+        self._gave_up = ""
 
-    def alone(self) -> str:
-        return self._answer(self._verdict_alone)
-
-    def make_spare(self) -> str:
-        return self._answer(self._try_spare)
-
-    def beside_another(self, offset: int) -> str:
-        return self._answer(lambda: self._verdict_beside_another(offset))
-
-    def _answer(self, judge: Callable[[], str]) -> str:
+    def serve(self, request: bytes, send: Callable[[str], object]) -> None:
+        """Runs the check. `send` gets the findings as JSON, before each call of the environment and at the end."""
+        self._request, self._send = _Request(**json.loads(request)), send
         verdict = "unchecked"
-        # The training reports an error with a record, if its own steps meet it.
-        with _without_output(), contextlib.suppress(Exception):
-            verdict = judge()
-        self._cause = next(((int(kind), text) for kind, text in warn.unsent if kind in _CAUSES), self._cause)
-        kind, cause = self._cause
-        return f"{verdict} {time.monotonic() - self._began} {kind}\n{cause}\n{self._rendering}"
+        try:
+            with _without_output():
+                verdict = self._run_stages()
+        except ending.Overdue:
+            self._give_up("the environment is too slow for it")
+        except (Exception, SystemExit) as error:
+            self._give_up(f"the environment failed under its random actions ({explain(error).splitlines()[0]})")
+        self._report(verdict, self._gave_up, is_final=True)
+
+    def _run_stages(self) -> str:
+        verdict = self.alone()
+        if verdict != "passed" or not self._request.separating or not self._needs_second():
+            return verdict
+        seconds = time.monotonic() - self._began
+        if seconds > _LONGEST_LOADING_SECONDS:
+            return self._give_up("one instance passed, and a second would take too long to load")
+        self._deadline = math.inf
+        if self._request.tries_spare:
+            self.make_spare()
+        return self.beside_another(self._request.offset)
+
+    def _give_up(self, reason: str) -> str:
+        self._gave_up = GAVE_UP.format(reason)
+        return "unchecked"
+
+    def _report(self, verdict: str, gave_up: str, **state: bool) -> None:
+        failure = failure_warning(verdict, self._request.separating)
+        findings = {"verdict": verdict, "failure": failure, "rendering": self._rendering, "gave_up": gave_up, **state}
+        causes = [(kind, text) for kind, text in warn.unsent if kind in _CAUSES]
+        if failure and causes:
+            findings["kind_of_cause"], cause = causes[0]
+            findings["failure"] = f"{failure}. A likely cause is that {cause}"
+        # A lone surrogate, as in an undecodable file name, would be no valid JSON for prl.
+        self._send(json.dumps(findings, ensure_ascii=False).encode(errors="replace").decode())
+
+    def _announce_call(self, starts_up: bool = False) -> None:
+        """Tells prl what has been found if the next call never returns. Raises Overdue if there is no time for it."""
+        if time.monotonic() > self._deadline:
+            raise ending.Overdue
+        reason = "a call of the environment crashed, or was interrupted at --env-timeout and may have left work undone"
+        self._report(
+            "disturbed" if self._is_beside_another else "unchecked", GAVE_UP.format(reason), starts_up=starts_up
+        )
 
     def _replay(self, seed: int, between: Callable[[], object] = tuple) -> list[_Step]:
         return list(_play(self._player, seed, len(self._steps) - 1, between))
@@ -186,35 +249,45 @@ class ReplayCheck:
         return not self._batch.description.vectorised or hasattr(layers_of(self._environment)[-1], "envs")
 
     def _make_second(self, offset: int) -> RandomPlayer:
+        self._announce_call(starts_up=True)
         another = self._make_another(offset)
         with tempfile.TemporaryFile() as memory:  # conda's Python has no os.memfd_create
             memory.truncate(self._player.shared.size)
-            # With the first instance's actions, a shared copy of the last action would change nothing.
-            return RandomPlayer(another, another.map(memory.fileno()), self._time_limit, action_seed=1)
+            shared = another.map(memory.fileno())
+        shared.progress = self._player.shared.progress  # prl watches this word, to time a step and its reset apart
+        # With the first instance's actions, a shared copy of the last action would change nothing.
+        player = _Player(another, shared, self._time_limit, action_seed=1)
+        player.announce = self._announce_call
+        return player
 
-    def _try_spare(self) -> str:
+    def make_spare(self) -> str:
         """Tries a number that the run does not use, since a port or a folder may not be free a second time."""
-        if self._takes_index and self._needs_second():
-            # The factory may have only as many files or servers as the run needs, and may wait for a missing server.
-            seconds = _SECONDS_FOR_SPARE + 2 * self._loading_seconds
-            with contextlib.suppress(Exception, SystemExit, ending.Overdue), ending.within(seconds):
+        if not self._takes_index:
+            return "passed"
+        # The factory may have only as many files or servers as the run needs, and may wait for a missing server.
+        try:
+            with ending.within(self._request.timeout_seconds):
                 spare = self._make_second(_SPARE_OFFSET)
-                list(_play(spare, _OTHER_SEED, steps=1))
-                self._spare = spare
+            list(_play(spare, _OTHER_SEED, steps=1))
+            self._spare = spare
+        except ending.Overdue:
+            self._gave_up = "the replay check interrupted the constructor of its spare instance at --env-timeout"
+        except (Exception, SystemExit):
+            pass
         return "passed"
 
-    def _verdict_alone(self) -> str:
+    def alone(self) -> str:
         description = self._batch.description
         _freeze_statistics(self._environment)
-        began = time.monotonic()
         play = _play(self._player, _SEED, _MOST_STEPS)
-        self._steps = [next(play), next(play)]
-        self._loading_seconds += time.monotonic() - began  # the first reset and step may load or compile something
+        self._steps = [next(play)]
+        self._deadline = time.monotonic() + _SECONDS_ALONE
+        self._steps.append(next(play))  # the first step may load or compile something
         _extend_while_quick(self._steps, play)
         has_images = description.image is not None
         self._rendering = rendering_warning(self._environment, self._player.step, has_images, self._render_mode)
         if description.vectorised and (not self._batch.can_replay or wrapper_warnings(self._environment)):
-            return "unchecked"  # It still updates statistics, or it takes no seeds, and the user has been told.
+            return self._give_up("the vector environment updates statistics or takes no seeds")
         second = self._replay(_SEED)
         if second == self._steps:
             # A cycle of episodes, such as the days of a week, may just fit into a play. One more reset shifts it.
@@ -230,10 +303,14 @@ class ReplayCheck:
             return "same-for-all-seeds"
         return "passed"
 
-    def _verdict_beside_another(self, offset: int) -> str:
-        if not self._needs_second():
-            return "passed"
-        others_play = _play(self._spare or self._make_second(offset), _OTHER_SEED, _MOST_STEPS)
+    def beside_another(self, offset: int) -> str:
+        # The other instance may hang or crash as it is made, if a process can hold only one.
+        self._is_beside_another = True
+        try:
+            others_play = _play(self._spare or self._make_second(offset), _OTHER_SEED, _MOST_STEPS)
+        except (Exception, SystemExit) as error:
+            return self._give_up(f"it could not make a second instance ({explain(error).splitlines()[0]})")
+        self._deadline = time.monotonic() + _SECONDS_ALONE + 3 * (time.monotonic() - self._began)
         others_steps: list[_Step] = []  # the first is its reset
 
         def step_other() -> None:
@@ -245,7 +322,10 @@ class ReplayCheck:
             beside = self._replay(_SEED, step_other)
         except Exception:
             return "disturbed"
-        undisturbed = "passed" if len(others_steps) > 1 else "unchecked"
         if self._again == self._steps:
-            return undisturbed if beside == self._steps else "disturbed"
-        return "disturbed" if exceeds_drift(*map(_first_values, (self._steps, self._again, beside))) else undisturbed
+            is_disturbed = beside != self._steps
+        else:
+            is_disturbed = exceeds_drift(*map(_first_values, (self._steps, self._again, beside)))
+        if is_disturbed:
+            return "disturbed"
+        return "passed" if len(others_steps) > 1 else self._give_up("its second instance failed before it had stepped")

@@ -85,7 +85,7 @@ def _time_window(player: RandomPlayer) -> tuple[float, float]:
 
 
 def time_steps(batch: Batch, shared: SharedBatch, time_limit: int, show_progress: Callable[[], None]) -> str:
-    """The fields of StepTiming (envs/external/step_timer.hpp), in their order."""
+    """The fields of StepTiming (envs/external/describing_interpreter.hpp), in their order."""
     start_seconds = _read_clocks().running
     continued: list[int] = []
     signal.signal(signal.SIGCONT, lambda number, _frame: continued.append(number))

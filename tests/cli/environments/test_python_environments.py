@@ -102,8 +102,8 @@ def test_each_worker_has_an_interpreter_and_every_environment_is_closed(tmp_path
     train(tmp_path, user_env(tmp_path, "Witness"), THREADS, "--rounds 2 --evaluate-every 1 --evaluation-episodes 3")
     made, closed = (sorted((tmp_path / name).read_text().split()) for name in ("made", "closed"))
     assert made == closed
-    # Two environments for the spaces and the replay check, three for both evaluations, and four in each worker.
-    assert sorted(made.count(process) for process in set(made)) == [2, 3, 4, 4]
+    # One environment to read the spaces, three for both evaluations, and four in each worker.
+    assert sorted(made.count(process) for process in set(made)) == [1, 3, 4, 4]
 
 
 @pytest.mark.preloaded(None)
