@@ -121,7 +121,9 @@ def with_replay_check(study: Study, profile: Profile, build: Build) -> Study:
                 answers[_environment_of(cell)] = ask_runner(build, [*run.arguments[1:], *replay_check_options(options)])
     notes = []
     for (name, *_), answer in answers.items():
-        for warning in filter(None, map(answer.get, ("replay_warning", "rendering_warning"))):
+        if seconds := answer.get("replay_seconds"):
+            print(f"the replay check of {name} took {seconds:.2f} s, and its verdict is '{answer['replay_check']}'")
+        for warning in filter(None, map(answer.get, ("replay_warning", "rendering_warning", "replay_gave_up"))):
             warn(f"{name or 'the study'}: {warning}")
             notes.append(f"Warning about {name or 'the environment'}: {warning}.")
     failed = {environment for environment, answer in answers.items() if answer.get("replay_warning")}

@@ -10,6 +10,7 @@ from prl.advice import learning_answer
 from prl.advice.phrases import Section as Section
 from prl.advice.phrases import duration as duration
 from prl.advice.phrases import ratio_text as ratio_text
+from prl.advice.workload import INSTANCES_STILL_SHARE
 from prl.losses import CAUSE_NAMES, LOSS_NAMES
 from prl.measuring.decisions import PRECISION
 from prl.measuring.ranking import ahead_sentence, provisional_sentences
@@ -142,7 +143,9 @@ def _doubts(found: Record) -> list[Section]:
         made.append((void, []))
     profile = found.get("workload", {}).get("profile", {})
     if failure := profile.get("replay_warning"):
-        made.append(("The environment failed the replay check, so no two instances may share a process:", [failure]))
+        made.append(("The environment failed the replay check, so no two instances should share a process:", [failure]))
+        if (advised := found.get("advised")) and advised["workers"] < found["workload"]["environments"]:
+            made.append((INSTANCES_STILL_SHARE, []))
     if rendering := profile.get("rendering_warning"):
         made.append(("These timings include rendering. Switch it off and ask again:", [rendering]))
     if (load := found.get("machine_load")) and load["busy"]:

@@ -79,7 +79,7 @@ class Candidate:
 SERIAL = Candidate()
 
 
-def _most_workers(workload: Workload, cores: int) -> int:
+def worker_limit(workload: Workload, cores: int) -> int:
     """A module's interpreters are slow to start, so workers outnumber the cores only for steps that block."""
     if not workload.has_module:
         return _MOST_WORKERS
@@ -92,15 +92,17 @@ def _most_workers(workload: Workload, cores: int) -> int:
 
 def candidates(workload: Workload, cores: int, counts: Sequence[int] = (), own_shards: bool = False) -> list[Candidate]:
     """All modes to consider. Worker counts default to powers of two, the cores, and one for each environment."""
-    most = min(workload.environments, _most_workers(workload, cores))
+    most = min(workload.environments, worker_limit(workload, cores))
     fitting = [] if counts or cores == 1 else [min(cores - 1, most)]
+    # A failed replay check only chooses among the counts that the user and the limits allow.
+    separates = separates_instances(workload) and workload.environments in (counts or [most])
+    if separates and not counts:
+        counts = fitting = [most]
     counts = counts or sorted({*(2**power for power in range(1, most.bit_length())), min(cores, most), most} - {1})
-    if separates_instances(workload):
-        counts = fitting = [workload.environments]
     learners = [(1, False), *((2**power, False) for power in range(1, cores.bit_length()))]
     if cores > 1 and workload.profile["networks"] == 2 and not own_shards:
         learners.append((2, True))
-    made = [Candidate("serial", 1, SYNCHRONOUS, *learner) for learner in learners if not separates_instances(workload)]
+    made = [Candidate("serial", 1, SYNCHRONOUS, *learner) for learner in learners if not separates]
     for row in sorted(MODES, key=lambda row: list(PLACES).index(row.place)):
         for workers in fitting if row.spares_a_core else counts:
             if row.form in (SYNCHRONOUS, BY_NETWORK):

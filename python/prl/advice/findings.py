@@ -112,7 +112,7 @@ def advise(question: Question) -> Record:
     workload, modes, race = exact_race(question, budget, share)
     exact = [one for one in modes if one.exact]
     loads.append(checks.other_load())
-    if race.barred and set(exact) <= race.failures.keys():
+    if race.barred and set(exact) - race.barred.keys() <= race.failures.keys():
         raise Error(f"no mode with a worker for each environment can run: {next(iter(race.failures.values()))}", 1)
     # The serial run alone decides only where no other mode can run.
     working = race.speeds.keys() - race.failures.keys()

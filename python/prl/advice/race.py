@@ -221,8 +221,9 @@ def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate],
     # A race with a small share of the budget has shorter launches.
     own = Budget(budget.seconds * min(1.0, 2 * share))
     race = Race(problem, length_of_launch(workload, next(iter(waiting), SERIAL), own), budget)
-    if separates_instances(workload):
-        race.barred[SERIAL] = MIXES_INSTANCES
+    if separates_instances(workload) and SERIAL not in modes:
+        race.barred = {one: MIXES_INSTANCES for one in (SERIAL, *modes) if one.workers < workload.environments}
+        waiting.sort(key=race.barred.__contains__)
     # The first pass may take half of the time.
     costs = accumulate(
         _least_launch_seconds(workload, one, launch_seconds(own)) for one in [SERIAL, *waiting[:_MOST_CONTENDERS]]

@@ -19,6 +19,10 @@ from prl.thread_traits import work_seconds
 # Two whole serial rounds may take this share of the budget. Slower steps are timed in shortened rounds.
 SERIAL_SHARE = 0.3
 _SHORT_ROUND_SECONDS = 5.0
+INSTANCES_STILL_SHARE = (
+    "Instances still share processes here, because --workers or the limit on workers allows fewer than --envs. "
+    "To separate them, give fewer --envs, or as many --workers."
+)
 _STEADY = "--evaluate-every 0 --final-episodes 0 --warmup-rounds 1"
 
 
@@ -93,6 +97,8 @@ def launch_seconds(budget: Budget) -> float:
 def _profile(problem: Problem, budget: Budget) -> Record:
     budget.say("profiling steps, resets and a serial round")
     profile = problem.launch(" ".join(replay_check_options(problem.names())), budget.left(), "profile")
+    if seconds := profile.get("replay_seconds"):
+        budget.say(f"the replay check took {seconds:.2f} s, and its verdict is '{profile['replay_check']}'")
     for warning in profile["warnings"]:
         print(f"prl: warning: {warning}", file=sys.stderr)
     return profile

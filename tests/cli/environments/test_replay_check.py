@@ -1,24 +1,31 @@
 """An environment that ignores its seed or shares a simulator gets a warning, and no advice that mixes its instances."""
 
 import json
-import time
+import re
 from collections import Counter
 
 import pytest
 from program import PRL, ROOT, run, train
 from scripted_advice import advise
-from workloads import MPI, training_words, user_env
+from workloads import MPI, evaluated, training_words, user_env
 
 from experiments.reproduce import load_task, parse_arguments
+from prl.advice.candidates import candidates
+from prl.advice.workload import Workload
 
 pytestmark = pytest.mark.preloaded("gymnasium")
 
 ENVIRONMENTS = f"py:{ROOT}/tests/support/replay_envs.py"
+CHECK = "--replay-check true"
 ONE_WORLD = f"--env {ENVIRONMENTS}:Side --env-arg world=process"
 
 
 def failures(record):
     return [warning for warning in record["warnings"] if "--replay-check" in warning]
+
+
+def gave_up(record):
+    return [warning for warning in record["warnings"] if warning.startswith("the replay check")]
 
 
 def profile(folder, options):
@@ -50,26 +57,83 @@ def most_instances_in_a_process(folder):
         ("LastRow --algorithm ppo --preset atari", "unrepeatable"),
         ("normalised --env-arg inside=True", "passed"),
         ("normalised --env-arg world=process", "disturbed"),
-        ("Numbered --env-arg highest=99 --env-arg world=process", "disturbed"),
-        ("Numbered --env-arg highest=99 --env-arg waits=True", "passed"),
-        ("Unserved --env-arg fault=reset --env-arg world=process", "disturbed"),
-        ("Unserved --env-arg fault=step", "passed"),
+        ("Unserved --env-arg fault=exit", "passed"),  # a profile tries no spare number
         ("SecondNeverSteps", "unchecked"),
-        ("Unserved --env-arg fault=exit", "unchecked"),
-        ("Unserved --env-arg fault=deaf", "unchecked"),
     ],
 )
 def test_each_fault_gets_its_verdict_and_one_warning(tmp_path, environment, verdict):
     found = profile(tmp_path, f"--env {ENVIRONMENTS}:{environment} --envs 4")
     assert found["replay_check"] == verdict
     assert len(failures(found)) == (verdict not in ("passed", "unchecked"))
+    assert bool(gave_up(found)) == (verdict == "unchecked") and found["replay_seconds"] > 0
 
 
-def test_the_wait_for_the_spare_number_follows_the_loading_time(tmp_path):
-    launched = time.monotonic()
-    profile(tmp_path, f"--env {ENVIRONMENTS}:Unserved --env-arg fault=note --envs 2")
-    limit, made = map(float, (tmp_path / "limit").read_text().split())
-    assert 0 < limit <= 0.2 + 2 * (made - launched)
+@pytest.mark.parametrize(
+    ("environment", "is_disturbed", "gives_up"),
+    [
+        ("Numbered --env-arg highest=99 --env-arg world=process", True, False),
+        ("Numbered --env-arg highest=99 --env-arg waits=True --env-timeout 2", False, True),
+        ("Unserved --env-arg fault=reset --env-arg world=process", True, False),
+        ("Unserved --env-arg fault=step", False, False),
+        ("Unserved --env-arg fault=exit", False, True),
+    ],
+)
+def test_a_factory_need_not_serve_the_spare_number(tmp_path, environment, is_disturbed, gives_up):
+    record = train(tmp_path, f"--env {ENVIRONMENTS}:{environment} --envs 4 --rounds 1", CHECK)
+    assert (bool(failures(record)), bool(gave_up(record))) == (is_disturbed, gives_up)
+
+
+def calls_in(folder):
+    """Each instance's calls as letters: init, reset, step and close. The logs are removed."""
+    calls = {int(log.stem): log.read_text() for log in folder.glob("*.calls")}
+    for log in folder.glob("*.calls"):
+        log.unlink()
+    return calls
+
+
+@pytest.mark.parametrize("mode", ["", "--collect processes --workers 2"])
+def test_without_a_request_the_environment_gets_no_further_call(tmp_path, mode):
+    environment = f"--env {ENVIRONMENTS}:Logged"
+    episode = "s" * 10 + "r"
+    train(
+        tmp_path,
+        environment,
+        mode,
+        "--envs 2 --steps-per-round 40 --rounds 1 --final-episodes 0 --save-policy run.policy",
+    )
+    assert calls_in(tmp_path) == {0: "irc", 1: f"ir{2 * episode}c", 2: f"ir{2 * episode}c"}
+    evaluated(tmp_path, environment, "--episodes 1")
+    assert calls_in(tmp_path) == {0: "ic", 1: f"ir{episode}c"}
+
+
+def test_the_check_closes_its_instances_and_reports_its_seconds(tmp_path, monkeypatch):
+    monkeypatch.setenv("PRL_REPLAY_CHECK", "true")
+    options = f"--env {ENVIRONMENTS}:Logged --envs 2 --steps-per-round 64 --rounds 1"
+    outcome = run(f"train {options} --record record.json".split(), tmp_path)
+    calls = calls_in(tmp_path)
+    assert all(re.fullmatch("ir.*s.*c", calls[number]) for number in (0, 900))
+    seconds = float(re.search(r"replay check took (\S+) s", outcome.errors)[1])
+    assert json.loads((tmp_path / "record.json").read_text())["seconds"]["start_up"] > seconds
+
+
+def test_a_slow_call_finishes_before_the_check_gives_up(tmp_path):
+    record = train(tmp_path, f"--env {ENVIRONMENTS}:Locked --envs 1 --rounds 1 --final-episodes 0", CHECK)
+    assert gave_up(record) and (tmp_path / "finished").exists() and not (tmp_path / "lock").exists()
+
+
+@pytest.mark.parametrize(
+    ("options", "has_hint"),
+    [
+        ("--env-arg world=process --envs 16", True),
+        (f"--env-arg world=process --envs 16 {CHECK}", False),
+        ("--envs 16", False),
+        ("--envs 1 --learning-rate 0", False),
+    ],
+)
+def test_a_training_that_does_not_improve_names_the_check(tmp_path, options, has_hint):
+    words = f"train --env {ENVIRONMENTS}:Side --preset fast --steps-per-round 256 --rounds 40 {options}"
+    outcome = run(words.split(), tmp_path)
+    assert outcome.status == 0 and outcome.output.count("--replay-check") == has_hint
 
 
 def test_a_fixed_level_may_be_intended(tmp_path):
@@ -84,7 +148,7 @@ def test_sound_environments_pass(tmp_path, name):
 
 
 def test_the_remedy_for_one_world_earns_the_best_return_and_makes_no_second_instance(tmp_path):
-    options = ONE_WORLD, "--preset fast --envs 2 --steps-per-round 256 --rounds 24"
+    options = ONE_WORLD, CHECK, "--preset fast --envs 2 --steps-per-round 256 --rounds 24"
     record = train(tmp_path, *options, "--workers 2 --final-episodes 2")
     assert record["final_evaluation"]["returns"] == [10, 10] and not failures(record)
     assert most_instances_in_a_process(tmp_path) == 1
@@ -93,7 +157,7 @@ def test_the_remedy_for_one_world_earns_the_best_return_and_makes_no_second_inst
 
 
 def test_the_second_instance_has_a_number_of_its_own_and_is_closed(tmp_path):
-    train(tmp_path, f"--env {ENVIRONMENTS}:Numbered --envs 2 --rounds 1")
+    train(tmp_path, f"--env {ENVIRONMENTS}:Numbered --envs 2 --rounds 1", CHECK)
     folders = list(tmp_path.glob("instance[0-9]*"))
     assert len(folders) >= 4 and all((folder / "closed").exists() for folder in folders)
 
@@ -112,7 +176,7 @@ def test_rendering_is_told_from_computing_an_observation(tmp_path, environment, 
 
 
 def test_mpi_ranks_warn_once(tmp_path):
-    assert len(failures(train(tmp_path, ONE_WORLD, MPI, "--envs 4 --rounds 1"))) == 1
+    assert len(failures(train(tmp_path, ONE_WORLD, CHECK, MPI, "--envs 4 --rounds 1"))) == 1
 
 
 def test_a_machine_with_one_instance_gets_no_second_in_a_profile(tmp_path):
@@ -120,22 +184,23 @@ def test_a_machine_with_one_instance_gets_no_second_in_a_profile(tmp_path):
     assert most_instances_in_a_process(tmp_path) == 1
 
 
-def test_the_check_can_be_omitted_and_changes_no_result(tmp_path):
-    checked = train(tmp_path, f"--env {ENVIRONMENTS}:Days --rounds 2")
-    unchecked = train(tmp_path, f"--env {ENVIRONMENTS}:Days --rounds 2 --replay-check false")
+def test_the_check_runs_on_request_and_changes_no_result(tmp_path):
+    checked = train(tmp_path, f"--env {ENVIRONMENTS}:Days --rounds 2", CHECK)
+    unchecked = train(tmp_path, f"--env {ENVIRONMENTS}:Days --rounds 2")
     assert failures(checked) and not failures(unchecked)
     assert checked["parameters_digest"] == unchecked["parameters_digest"]
 
 
 @pytest.mark.preloaded(None)
 def test_a_check_that_hangs_is_given_up(tmp_path):
-    assert profile(tmp_path, f"--env {ENVIRONMENTS}:FirstHangs --env-timeout 4")["replay_check"] == "unchecked"
+    found = profile(tmp_path, f"--env {ENVIRONMENTS}:FirstHangs --env-timeout 2")
+    assert found["replay_check"] == "unchecked" and "--env-timeout" in gave_up(found)[0]
 
 
 @pytest.mark.parametrize(("fault", "named"), [("exception", "overheated"), ("crash", "signal 9")])
-def test_an_error_within_the_check_is_left_to_the_training(tmp_path, fault, named):
+def test_an_error_within_the_check_is_named_and_left_to_the_training(tmp_path, fault, named):
     outcome = run(training_words(user_env(tmp_path, "Faulty", fault=fault, at=3), "--replay-check true"), tmp_path)
-    assert outcome.status == 1 and named in outcome.errors and "--replay-check" not in outcome.errors
+    assert outcome.status == 1 and named in outcome.errors and "replay check gave up" in outcome.errors
 
 
 def test_advice_gives_each_instance_a_worker(tmp_path, monkeypatch):
@@ -146,6 +211,34 @@ def test_advice_gives_each_instance_a_worker(tmp_path, monkeypatch):
     for row in (found["advised"], *found["this_machine"]["curve"], *found["other_machine"]["curve"]):
         assert row["workers"] == 2
     assert all(row["workers"] == row["environments"] for row in found["more_environments"])
+
+
+@pytest.mark.parametrize(("given", "counts"), [("--envs 6 --workers 2", {1, 2}), ("--envs 4 --workers 2,4", {2, 4})])
+def test_advice_keeps_the_given_workers(tmp_path, monkeypatch, given, counts):
+    monkeypatch.chdir(tmp_path)
+    options = f"--env {ENVIRONMENTS}:Days --algorithm a2c --steps-per-round 48 --budget 8s {given}"
+    found = advise(monkeypatch, options, launch_seconds=1)
+    assert {row["workers"] for row in found["this_machine"]["curve"]} == counts
+    assert found["advised"]["workers"] in ({4} if 4 in counts else counts)
+
+
+@pytest.mark.parametrize(("environments", "network", "most"), [(1024, {}, 256), (8, {"network": "py:net"}, 2)])
+def test_a_failure_lifts_no_limit_of_the_advice(environments, network, most):
+    found = {"replay_warning": "failed", "networks": 1, "machine": {}, "configuration": network}
+    workload = Workload("", environments, 1024, 1.0, 1.0, 1, 2, found)
+    assert max(mode.workers for mode in candidates(workload, 2)) == most
+
+
+@pytest.mark.parametrize("given", ["--envs 16 --workers 2", "--envs 48"])
+def test_a_failure_changes_no_study_whose_workers_are_given_or_limited(tmp_path, monkeypatch, capsys, given):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("experiments.problem.design.ask_runner", lambda *_: {})
+    options = f"--prl {PRL} --env {ENVIRONMENTS}:Days --algorithm a2c --steps-per-round 96 --budget 10h {given}"
+    plans = []
+    for check in ("true", "false"):
+        (study,) = load_task(parse_arguments(f"{options} --replay-check {check} --output {check}".split())).studies
+        plans.append({(cell.name, cell.worker_counts) for cell in study.cells if "speedup" in cell.shows})
+    assert plans[0] == plans[1] and capsys.readouterr().err.count("fewer --envs") == 1
 
 
 def test_generated_and_own_studies_note_the_failure(tmp_path, monkeypatch, capsys):
@@ -172,5 +265,5 @@ def test_training_and_advice_name_the_rendering(tmp_path, monkeypatch, environme
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("SDL_VIDEODRIVER", "dummy")
     options = f"--env {environment} --algorithm a2c --envs 2 --steps-per-round 8"
-    assert any("rendering" in warning for warning in train(tmp_path, options, "--rounds 1")["warnings"])
+    assert any("rendering" in warning for warning in train(tmp_path, options, CHECK, "--rounds 1")["warnings"])
     assert advise(monkeypatch, f"{options} --budget 3s", launch_seconds=1)["bottleneck"] == "rendering"
