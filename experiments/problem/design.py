@@ -177,8 +177,9 @@ class Design:
         cores = self._build.physical_cores
         blocking = blocking_share(self._probe.workload)
         has_failed = separates_instances(self._probe.workload)
-        most = min(worker_limit(self._probe.workload, cores), most_blocking_workers(cores))
-        separates = has_failed and not counts and environments <= most
+        separates = False
+        if has_failed and not counts:
+            separates = environments <= min(worker_limit(self._probe.workload, cores), most_blocking_workers(cores))
         if separates:
             counts = [environments]
         elif has_failed and environments not in counts:
