@@ -81,6 +81,6 @@ def open_steps(memory: int, shared: SharedBatch) -> bool:
 
 
 def load_step_all() -> StepAll:
-    """The library's loop over the environments. It may be called once open_steps() has succeeded."""
+    """The library's loop over the environments. It may be called once open_steps() or load_policy() has succeeded."""
     step_all: StepAll = _built_in("prl_make_step_all")
     return step_all
