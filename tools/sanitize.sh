@@ -20,5 +20,5 @@ for preset; do
   ninja -C "build-$preset" -j "$jobs" "${programs[@]}"
   ctest --preset "$preset" --parallel "$jobs" --tests-regex "^($names)(_[0-9])?\$"
   PRL_BUILD_DIR=build-$preset .venv/bin/python -m pytest -q -p no:cacheprovider -n "$jobs" \
-    tests/cli/modes/test_same_bits.py tests/cli/modes/test_divided_updates.py
+    tests/cli/modes/test_same_bits.py tests/cli/modes/test_divided_updates.py tests/cli/modes/test_round_robin.py
 done
