@@ -16,7 +16,6 @@ from experiments.planning.quick import ALGORITHMS_STUDY, SEEDS_STUDY
 from experiments.running.freshness import read_json, write_whole
 from plots.estimates.declared import built_in_studies
 from plots.pages import front_page, manual, quick
-from plots.pages.answers import tally_text
 from plots.pages.headline import answered_tables
 from plots.pages.parts import with_parts
 from plots.pages.quoted_figures import figures_without_estimate, linked_pages, with_current_figures
@@ -67,8 +66,8 @@ def sample_parts() -> dict[str, str]:
 
 
 def document_parts(reference: Material) -> dict[str, str]:
-    """The run's verdicts and tables. The report has more columns, the intervals, and each table's limit."""
-    parts = {"text: tally": part_text(Paragraph(tally_text(reference)))}
+    """The run's tables. The report has more columns, the intervals, and each table's limit."""
+    parts = {}
     for answered in answered_tables(reference):
         parts[f"short: {answered.table.id}"] = part_text(front_page.timed_table(answered, reference))
     tables_of_study = own_function(built_in_studies()[ALGORITHMS_STUDY], "readme_tables")

@@ -43,6 +43,7 @@ from plots.pages.stale import stale_blocks, stale_text
 from plots.pages.stopwatch import timed_trainings, with_stopwatch_link
 from plots.pages.stored import with_stored_answer
 from plots.pages.study import StudyPage, build_page, commands_table
+from plots.pages.trust import trust_blocks
 from plots.pages.unequal_cores import unequal_cores_note
 from plots.render.blocks import Block, Figure, FilesOnly, Paragraph, Table
 from plots.render.data import table_csv
@@ -59,7 +60,7 @@ from plots.verdicts.export import verdict_data
 from prl.records import void_timings
 
 ROOT = Path(__file__).resolve().parent.parent
-_NOT_IN_THE_TERMINAL = ("steps/s,", "ms, Ray with", "final return,", "minutes,", "verdict", "reason")
+_NOT_IN_THE_TERMINAL = ("steps/s,", "ms, Ray with", "final return,", "verdict", "reason")
 _PRINTED_MISMATCHES = 3
 
 
@@ -73,7 +74,7 @@ def terminal_text(material: Material, with_claims: bool = True) -> str:
     claims = claim_tables(material, None) if with_claims else []
     parts = [render_table((table.data or table).without("reason")) for table in claims]
     for answered in answered_tables(material):
-        table = answered.table.without(*_NOT_IN_THE_TERMINAL)
+        table = answered.table.without(*_NOT_IN_THE_TERMINAL, *answered.omits)
         # Without the claims these are the first tables of a run, which has yet to measure the other studies.
         if shown := [table] if with_claims else without_empty_rows([_without_baseline(table)]):
             parts.append(blocks_for_terminal(shown))
@@ -95,7 +96,8 @@ def _files(material: Material, page: str, title: str, blocks: list[Block], latex
 
 
 def _amendment_files(material: Material, amendments: Amendments) -> Files:
-    return _files(material, "amendments", AMENDMENTS_TITLE, amendments_page(amendments), latex=False)
+    trust = [] if material.only else trust_blocks(material, amendments)
+    return _files(material, "amendments", AMENDMENTS_TITLE, amendments_page(amendments, trust), latex=False)
 
 
 def _grid_files(material: Material, output: Path, latex: bool) -> Files:

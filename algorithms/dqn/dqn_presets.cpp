@@ -53,7 +53,7 @@ DqnSetting document_setting() {
 
 RulePreset document_preset() {
   RulePreset preset = preset_with(
-      "d1", "document D1 as printed: hidden 64, greedy, no target network, 8,000 transitions used once", {64});
+      "d1", "document D1's listing, but orthogonal weights: greedy, no target network, batches of 8,000", {64});
   DqnSetting setting = document_setting();
   setting.replay = ReplayKind::kNewest;
   setting.batch = 8000;

@@ -6,7 +6,7 @@ namespace {
 RulePreset document_preset() {
   RulePreset preset;
   preset.name = "d4";
-  preset.description = "document D4's settings: shared 256x256 trunk, lr 3e-4, gamma 0.99, lambda 0.95, clip 0.2";
+  preset.description = "document D4's lr 3e-4, gamma 0.99, lambda 0.95 and clip 0.2; we assume a 256x256 trunk";
   preset.network.hidden = {256, 256};
   preset.network.shared_trunk = true;
   return preset;
@@ -16,7 +16,7 @@ RulePreset document_preset() {
 RulePreset faithful_preset() {
   RulePreset preset = document_preset();
   preset.name = "d4-faithful";
-  preset.description = "d4 with the document's value head of several layers, relu and normalised rewards";
+  preset.description = "d4 with further assumptions: a hidden layer in the value head, relu, normalised rewards";
   preset.network.value_hidden = {64};
   preset.network.activation = Activation::kRelu;
   preset.network.normalise_rewards = true;

@@ -1,10 +1,10 @@
 // Named PPO settings. A preset fixes the network and the rule for every collection mode alike; single values can be
 // overridden on the command line.
 //
-//   d4     document D4: shared trunk of two tanh layers of width 256, lr 3e-4, lambda 0.95, gamma 0.99, clip 0.2,
-//          2048 steps a round. The document leaves open: epochs 10, minibatch 64, entropy coefficient 0, value
-//          coefficient 0.5, gradient norm 0.5, no annealing, initial log std 0; chosen as Stable-Baselines3 has them,
-//          which is what a reader of the document would most likely run.
+//   d4     Document D4 gives a shared trunk of width 256, an initial log std of 0, lr 3e-4, lambda 0.95, gamma 0.99, clip
+//          0.2 and 2048 steps a round. We assume two tanh layers, a linear value head, and Stable-Baselines3's defaults:
+//          epochs 10, minibatch 64, entropy coefficient 0, value coefficient 0.5, gradient norm 0.5, no annealing.
+//          The document's value head is a Sequential whose layers it omits, so d4-faithful has a hidden layer there.
 //   sb3    as d4 with two separate 256x256 tanh networks: Stable-Baselines3's defaults, whose own networks are 64x64.
 //   tuned  what PPO can do on the environment at hand: two separate 64x64 networks, lr 1e-3 annealed to 0; on Pendulum-v1
 //          gamma 0.95 and an initial standard deviation of 2, the torque's range; on Acrobot-v1 lambda 0.94 as RL

@@ -6,7 +6,7 @@ namespace {
 RulePreset document_preset() {
   RulePreset preset;
   preset.name = "d0";
-  preset.description = "document D0's settings: 128 relu units, Adam at 1e-3, 128 episodes, whole undiscounted returns";
+  preset.description = "document D0's listing, but orthogonal weights: 128 relu units, Adam at 1e-3, 128 episodes";
   preset.network.hidden = {128};
   preset.network.shared_trunk = true;
   preset.network.activation = Activation::kRelu;

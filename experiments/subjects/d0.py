@@ -1,4 +1,4 @@
-"""The techniques survey's (D0) REINFORCE on CartPole-v1, in PyTorch with multiprocessing.Pool.
+"""Our repair of the techniques survey's (D0) listing: REINFORCE on CartPole-v1, in PyTorch with multiprocessing.Pool.
 
   L = -mean_t[ log pi(a_t|s_t) R ],   R the undiscounted return of the step's episode
 

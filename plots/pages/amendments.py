@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Sequence
 
 from plots.render.blocks import Block, Bullets, Heading, Paragraph, Row, Table
 from plots.render.formats import NOTHING
@@ -38,7 +39,8 @@ def _amendment_blocks(by_experiment: dict[str, Amendment]) -> list[Block]:
     ]
 
 
-def amendments_page(amendments: Amendments) -> list[Block]:
+def amendments_page(amendments: Amendments, trust: Sequence[Block] = ()) -> list[Block]:
+    """`trust` says what the amendments and other CPUs mean for a run's verdicts."""
     distinct: dict[tuple[str, ...], dict[str, Amendment]] = defaultdict(dict)
     for experiment, entries in sorted(amendments.items()):
         for entry in entries:
@@ -51,6 +53,7 @@ def amendments_page(amendments: Amendments) -> list[Block]:
             "Each stands under the claims and tables that it affects. Where the earlier criterion can judge these "
             "records, `verdicts.json` and `tables/STUDY/CLAIM.amendments.csv` have its outcome with the figures."
         ),
+        *trust,
         Heading(2, "What was changed"),
         *(block for by_experiment in distinct.values() for block in _amendment_blocks(by_experiment)),
     ]

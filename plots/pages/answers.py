@@ -1,12 +1,10 @@
-"""The studies' opening sentences for the overview page, and the tally of verdicts on the documents' claims."""
+"""The studies' opening sentences for the overview page, and the counts of verdicts for tally.csv."""
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterable
 
 from experiments.criteria.definitions import load_experiments
-from plots.pages.standard.notes import listed
 from plots.render.blocks import Row, Table
 from plots.render.formats import whole
 from plots.render.text import Link
@@ -45,28 +43,6 @@ def decidable_claims(material: Material) -> list[Judged]:
         if not is_argued and claim.verdict.kind not in (Kind.NOT_COMPARABLE, Kind.NOT_JUDGED, Kind.NOT_RUN):
             decidable.append(claim)
     return decidable
-
-
-def _counts_text(claims: Iterable[Judged]) -> str:
-    counts = Counter(claim.verdict.kind for claim in claims)
-    return listed([f"{counts[kind]} {kind.value}" for kind in Kind if counts[kind]])
-
-
-def tally_text(material: Material) -> str:
-    """Counts the verdicts that measurements decide, and those of them that were tested under frozen criteria."""
-    stated = stated_claims(material.claims)
-    decidable = decidable_claims(material)
-    count = "all" if len(decidable) == len(stated) else len(decidable)
-    sentences = [f"**Our measurements can test {count} of the documents' {len(stated)} claims.**"]
-    if decidable:
-        sentences.append(f"Their verdicts are {_counts_text(decidable)}.")
-    if others := [claim for claim in stated if claim not in decidable]:
-        sentences.append(f"The others are {_counts_text(others).replace('refuted', 'refuted by argument')}.")
-    if tested := sum(claim.id in material.tested for claim in decidable):
-        sentences.append(f"We amended criteria after early runs, froze them, and tested {tested} claims on new seeds.")
-    else:
-        sentences.append("None is a test on new data, because today's criteria were not frozen for this run.")
-    return " ".join(sentences)
 
 
 def amended_counts(claims: Iterable[Judged], amendments: Amendments) -> tuple[int, int]:

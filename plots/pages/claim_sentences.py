@@ -11,7 +11,8 @@ from plots.verdicts.evidence import Evidence
 
 _SENTENCES = tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8"))
 IN_FULL: list[str] = _SENTENCES["in_full"]
-NEEDS: dict[str, str] = _SENTENCES["needs"]
+FINDINGS: dict[str, list[str]] = _SENTENCES["findings"]
+INSTEAD: dict[str, list[str]] = _SENTENCES["instead"]
 
 
 def reworded(remark: str) -> str:

@@ -13,6 +13,7 @@ from plots.estimates.measured import FAILED_CHECK, Measured
 from plots.figures.canvas import open_canvas
 from plots.figures.drawing import GREY, mode_colour
 from plots.pages import manual, quick
+from plots.pages.headline import answered_tables
 from plots.pages.outline import findings
 from plots.pages.screen import headline_text
 from plots.pages.standard.groups import Group, groups_of
@@ -30,11 +31,17 @@ from plots.verdicts import Verdict
 from plots.verdicts.material import Material, gather
 
 _KNOWN_LIBRARIES = ("Stable-Baselines3", "CleanRL")
-_ONLY_IN_THE_REPORT = ("steps/s,", "ms, Ray with", "% of a round,", "final return,", "verdict", "reason")
-_SOURCES = {"PyTorch": "PyTorch and Ray", "Ray": "PyTorch and Ray"}
+_ONLY_IN_THE_REPORT = ("steps/s,", "ms, Ray with", "% of a round,", "seeds of prl", "verdict", "reason")
+_SOURCES = {"PyTorch": "our reconstruction", "Ray": "our reconstruction"}
+_TRANSFERS = {
+    "policy weight synchronisation": "weights, sent to each worker",
+    "weights through the object store": "weights, through `ray.put`",
+    "trajectory transfer": "trajectories, as arrays",
+    "trajectories as lists": "trajectories, as lists",
+}
 _TITLES = {
     "speedup": "Speedup of PPO over one process",
-    "convergence": "Convergence: environment steps until the return stays above -200",
+    "convergence": "Convergence: steps until five evaluations in a row reach a return of -200",
     "communication": "Communication: milliseconds in each training iteration, with 8 workers",
 }
 _ROWS_ONLY_IN_THE_REPORT = {"speedup": "single-process PPO", "communication": "together"}
@@ -128,10 +135,14 @@ def seeds_table(stored: Path) -> Table:
 def document_table(table: Table) -> Table:
     """A source document's table, whose title says what was measured and whose headings say by whom."""
     short = _without_intervals(table.without(*_ONLY_IN_THE_REPORT))
-    if table.id not in _TITLES:
+    if table.id not in _TITLES or table.id == "convergence":
         return short
     omitted = _ROWS_ONLY_IN_THE_REPORT.get(table.id)
-    short = replace(short, rows=tuple(row for row in short.rows if row.cells[0] != omitted))
+    rows = [row for row in short.rows if row.cells[0] != omitted]
+    if table.id == "communication":
+        cells = {row.cells[0]: row.cells[1:] for row in rows}
+        rows = [Row((words, *cells[label])) for label, words in _TRANSFERS.items() if label in cells]
+    short = replace(short, rows=tuple(rows))
     sources = [column.rpartition(", ")[2] for column in short.columns]
     return replace(short, title=_TITLES[table.id], columns=tuple(_SOURCES.get(source, source) for source in sources))
 
@@ -145,7 +156,9 @@ def timed_table(answered: Answered, run: Material) -> Table:
     if not answered.with_real_steps:
         return replace(table, title=f"{table.title}. {conditions}")
     real_steps = Row(tuple(map(_bare, answered.with_real_steps)))
-    return replace(table, title=f"{table.title}. {conditions} except in the last row", rows=(*table.rows, real_steps))
+    (scaling,) = (document_table(other.table) for other in answered_tables(run) if other.table.id == "scaling")
+    rows = (real_steps, *table.rows, Row(("distributed PPO", *scaling.rows[-1].cells)))
+    return replace(table, title=f"{table.title}. {conditions} except in the first row", rows=rows)
 
 
 def libraries_table(samples: Path) -> Table:

@@ -15,12 +15,16 @@ PLACE = re.compile(r"\{(?P<id>[^{} ]+)(?P<percent> %)?(?P<seeds> seeds)?\}")
 
 
 def findings(outline: Outline, study: str, estimates: Iterable[Measured]) -> list[str]:
-    """Fills in the findings. Omits any whose estimate is missing, infinite, unreached, too uncertain or faulty."""
+    return filled(outline.findings, f"{study}.", estimates)
+
+
+def filled(templates: Iterable[str], prefix: str, estimates: Iterable[Measured]) -> list[str]:
+    """Fills in the templates. Omits any whose estimate is missing, infinite, unreached, too uncertain or faulty."""
     finite = (row for row in estimates if math.isfinite(row.value))
     usable = {row.id: row for row in finite if not (row.faults or row.unreached or says_nothing(row))}
 
     def figure(place: re.Match[str]) -> str:
-        estimate = usable[f"{study}.{place['id']}"]
+        estimate = usable[prefix + place["id"]]
         if place["seeds"]:
             return f"{round(estimate.value * estimate.n)} of {estimate.n}"
         if place["percent"]:
@@ -28,8 +32,8 @@ def findings(outline: Outline, study: str, estimates: Iterable[Measured]) -> lis
         return with_interval(estimate)
 
     sentences = []
-    for template in outline.findings:
-        names = [f"{study}.{place['id']}" for place in PLACE.finditer(template)]
+    for template in templates:
+        names = [prefix + place["id"] for place in PLACE.finditer(template)]
         if not usable.keys() >= set(names):
             continue
         sentence = PLACE.sub(figure, template)

@@ -9,25 +9,19 @@ from pathlib import Path
 from experiments.planning.quick import ALGORITHMS_STUDY, GRID_STUDY, STOPWATCH_STUDY
 from experiments.planning.study import Study, built_in_studies
 from plots.pages import stopwatch
-from plots.pages.answers import failed_check_warnings, opening, stated_claims, tally_table, tally_text
+from plots.pages.answers import failed_check_warnings, opening, stated_claims, tally_table
+from plots.pages.claims import claim_blocks, claim_links
 from plots.pages.grid_answer import GRID_TITLE, answer_blocks
 from plots.pages.headline import answered_tables, brief, document_blocks
-from plots.pages.trust import other_verdicts, trust_blocks
-from plots.pages.verdict_table import figure_and_reason, verdict_cell
+from plots.pages.trust import cpu_table, trust_blocks
+from plots.pages.verdict_table import claim_reason, verdict_cell
 from plots.render.blocks import Block, Bullets, Figure, FilesOnly, Heading, Paragraph, Row, Table
 from plots.render.text import Link, literal
 from plots.verdicts.amendments import Amendments
-from plots.verdicts.evidence import Judged
 from plots.verdicts.material import Material
 
 TITLE = "Parallel reinforcement learning, measured"
 FINDINGS_TITLE = "Further findings"
-_LEGEND = (
-    "Each reason states deciding measurements, and the claim's link leads to all of them. A verdict is 'emulated' if "
-    "its runs had an added delay, and 'close' if another run may change it. A claim marked † depends on the machine."
-)
-_VARIES = "One marked ¶ had another verdict on another CPU, and the table above has both figures."
-_UNTESTED = "One marked ‡ had its criterion amended, and this run is no fresh test of today's criterion."
 
 
 def earlier_release(material: Material) -> list[Block]:
@@ -36,44 +30,27 @@ def earlier_release(material: Material) -> list[Block]:
     return [Paragraph("**An earlier release made these records.** Its settings may differ; see each study's commands.")]
 
 
-def _claim_row(material: Material, amendments: Amendments | None, claim: Judged, varies: bool) -> Row:
-    experiment = material.experiments[claim.id]
-    text = f"{claim.id} {experiment.summary or claim.text}"
-    if amendments is not None:
-        amended = any(entry.changes_verdict or not entry.general for entry in amendments.get(claim.id, []))
-        marks = {"†": experiment.depends_on_machine, "‡": amended and claim.id not in material.tested, "¶": varies}
-        text += "".join(mark for mark, applies in marks.items() if applies)
-    link = Link(text, f"studies/{material.study_of(claim.id).name}", claim.id)
-    return Row((link, verdict_cell(brief(claim.verdict)), figure_and_reason(claim)))
-
-
 def claim_tables(material: Material, amendments: Amendments | None) -> list[Table]:
-    """A table of claims for each document. Without `amendments`, the marks †, ‡ and ¶ are omitted."""
+    """A table of claims for each document. Without `amendments`, the marks ‡ and ¶ are omitted."""
     tables = []
-    varying = other_verdicts(material)
+    links = claim_links(material, amendments)
     for document, name in material.documents.names.items():
         claims = [claim for claim in material.claims if claim.id.startswith(f"{document}.")]
-        rows = {claim.id: _claim_row(material, amendments, claim, claim.id in varying) for claim in claims}
+        rows = {
+            claim.id: Row((links[claim.id], verdict_cell(brief(claim.verdict)), claim_reason(material, claim)))
+            for claim in claims
+        }
         table = Table(document, name, ("claim", "verdict", "reason"), tuple(rows.values()))
         tables.append(replace(table, rows=tuple(rows[claim.id] for claim in stated_claims(claims)), data=table))
     return tables
 
 
-def _with_legend(tables: list[Table]) -> list[Block]:
-    labels = "".join(str(row.cells[0]) for table in tables for row in table.rows)
-    marks = [sentence for mark, sentence in (("‡", _UNTESTED), ("¶", _VARIES)) if mark in labels]
-    return [Paragraph(" ".join([_LEGEND, *marks])), *tables]
-
-
-def _claim_blocks(material: Material, amendments: Amendments) -> list[Block]:
-    """All claims in one table. The tally and each document's table keep their CSV files."""
+def _claim_files(material: Material, amendments: Amendments) -> FilesOnly:
+    """The tables that were released as CSV files of the first page, which no longer shows them."""
     tables = claim_tables(material, amendments)
-    documents = ", ".join(f"{table.title} ({table.id})" for table in tables)
-    rows = tuple(row for table in tables for row in table.rows)
-    claims = Table("claims", f"The claims of these documents: {documents}", tables[0].columns, rows)
-    files = FilesOnly("", (tally_table(material.claims, amendments), *tables))
-    summary = [Heading(2, "Claims"), Paragraph(tally_text(material)), *trust_blocks(material, amendments)]
-    return [*summary, Heading(3, "Each claim's verdict"), *_with_legend([claims]), files]
+    claims = Table("claims", "Claims", tables[0].columns, tuple(row for table in tables for row in table.rows))
+    of_cpus = [block for block in trust_blocks(material, amendments) if isinstance(block, Table)]
+    return FilesOnly("", (claims, tally_table(material.claims, amendments), *tables, *of_cpus, cpu_table(material)))
 
 
 def _title(study: Study) -> str:
@@ -139,7 +116,7 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         Heading(1, TITLE),
         Paragraph(
             f"The prl suite timed parallel modes on {machine}, with profile {literal(records.profile['name'])}, and "
-            "tested five source documents on parallel RL. Brackets hold 95 % intervals, and emulated steps have an "
+            "examined five source documents on parallel RL. Brackets hold 95 % intervals, and emulated steps have an "
             "added delay."
         ),
         *earlier_release(material),
@@ -150,7 +127,8 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         *map(Paragraph, failed_check_warnings(material)),
         Bullets(tuple(links)),
         *document_blocks(tables, figures),
-        *_claim_blocks(material, amendments),
+        *claim_blocks(material, amendments),
+        _claim_files(material, amendments),
         *_evidence_blocks(material),
         # The tables of those two pages were released as files of this one.
         FilesOnly("", (*grid, *findings_page(material, figures))),

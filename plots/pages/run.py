@@ -89,9 +89,9 @@ def run_page(material: Material) -> list[Block]:
         Paragraph(
             "A figure is **matched** when our 95 % interval lies within 10 % of it. When the interval lies wholly "
             "outside, it is **exceeded** on the better side and **not reached** on the worse. Timings get these "
-            "verdicts only from the document's own design. "
+            "verdicts only from our reconstruction of the document's program, with real steps. "
             "They depend on the machine. Rows with more busy workers than cores are oversubscribed and get no "
-            "verdict on speed, except in claim D3.c8."
+            "verdict on speed."
         ),
         with_reason_column(summary_table(material.experiments, documents, material.records)),
         *failed_check_blocks(material.estimates),

@@ -11,7 +11,6 @@ from dataclasses import replace
 
 from experiments.planning.quick import GRID_STUDY, TABLES_STUDY, is_quick
 from plots.pages import stopwatch
-from plots.pages.answers import tally_text
 from plots.pages.grid import grid_of
 from plots.pages.grid_answer import screen_blocks
 from plots.pages.grid_summary import largest_transfer_sentence
@@ -56,10 +55,10 @@ def _largest_transfer(records: RecordSet) -> list[Block]:
 
 
 def answers_text(material: Material, with_tally: bool = True) -> str:
-    """The three answers and the tally. They are one paragraph, which `make reproduce` also prints between its parts."""
+    """The three answers, and with `with_tally` a pointer to the claims. `make reproduce` prints them between parts."""
     sentences = list(three_answers(answered_tables_of(material, TABLES_STUDY)).items)
     if with_tally and material.claims:
-        sentences.append(tally_text(material))
+        sentences.append("**Claims:** The report lists the documents' claims, and says which of them this run tests.")
     return "\n".join(blocks_for_terminal([Paragraph(sentence)]) for sentence in sentences)
 
 

@@ -81,7 +81,10 @@ def _stated(material: Material, amendments: Amendments, experiment: Experiment) 
 
 def claim_section(material: Material, amendments: Amendments, claim: Judged) -> list[Block]:
     document = claim.id.partition(".")[0]
-    note = material.documents.claims.get(claim.id, {}).get("note", "")
+    entry = material.documents.claims.get(claim.id, {})
+    source = material.documents.names.get(document, document)
+    if "section" in entry:
+        source += f", section {entry['section']}"
     rows = tuple(Row((e.where, e.what, e.measured, e.bounds, str(e.n), e.verdict), e.n > 0) for e in claim.evidence)
     columns = ("where", "quantity", "measured", "95 % interval", "n", "verdict")
     evidence = (
@@ -91,7 +94,8 @@ def claim_section(material: Material, amendments: Amendments, claim: Judged) -> 
     )
     return [
         Heading(3, claim.id),
-        Paragraph(f"{material.documents.names.get(document, document)}: {literal(claim.text)} {literal(note)}".strip()),
+        Paragraph(f"**{source}:** {literal(claim.text)}"),
+        *([Paragraph(f"**Our note:** {literal(entry['note'])}")] if "note" in entry else []),
         Details(f"Evidence and criterion ({verdict_cell(claim.verdict).short()})", evidence),
     ]
 

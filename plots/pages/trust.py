@@ -10,10 +10,12 @@ from plots.pages.answers import stated_claims
 from plots.pages.claim_sentences import measurement_sentence
 from plots.pages.verdict_table import deciding_evidence
 from plots.records.stored import STORED
-from plots.render.blocks import Block, Bullets, FilesOnly, Heading, Paragraph, Row, Table
-from plots.render.text import Link, literal
+from plots.render.blocks import Block, Bullets, Heading, Paragraph, Row, Table
+from plots.render.text import literal
 from plots.verdicts import Kind
 from plots.verdicts.amendments import Amendments
+from plots.verdicts.evidence import Judged
+from plots.verdicts.groups import ClaimGroup, group_of
 from plots.verdicts.material import Material
 
 STORED_VERDICTS = STORED / "verdicts_by_cpu.csv"
@@ -22,15 +24,18 @@ _CHANGED = "We changed those criteria after we had seen data. Changes that only 
 _OTHER_CPUS = "Those runs were judged by the same criteria, but their commits, and perhaps their seeds, differ too."
 
 
+def _tested_here(material: Material) -> list[Judged]:
+    return [claim for claim in material.claims if group_of(claim, material.experiments[claim.id]) is ClaimGroup.TESTED]
+
+
 def cpu_table(material: Material) -> Table:
-    """The run's verdicts as rows of STORED_VERDICTS. Only a test under the frozen criteria gets a row."""
+    """The run's verdicts as rows of STORED_VERDICTS. A run that tests no frozen criterion has none."""
     plan = material.records.plan
     run = (literal(plan["machine"]["cpu"]), str(material.records.usable_cores), literal(plan["build"]["commit"]))
     rows = []
-    for claim in stated_claims(material.claims):
-        if claim.id in material.tested:
-            sentences = [measurement_sentence(claim.id, row) for row in deciding_evidence(claim)]
-            rows.append(Row((claim.id, *run, claim.verdict.kind.value, " ".join(sentences))))
+    for claim in _tested_here(material) if material.tested else ():
+        sentences = [measurement_sentence(claim.id, row) for row in deciding_evidence(claim)]
+        rows.append(Row((claim.id, *run, claim.verdict.kind.value, " ".join(sentences))))
     return Table("verdicts_by_cpu", "The verdicts of this run, with its CPU", _COLUMNS, tuple(rows))
 
 
@@ -54,18 +59,20 @@ def _criterion_blocks(material: Material, amendments: Amendments) -> list[Block]
     named = [name for name in confirmed if name in rejudged or name in trust["unconfirmed"]]
     blocks: list[Block] = []
     if named:
-        finding = f"An earlier criterion or setting did not give {len(named)} of the {len(confirmed)} confirmations:"
+        finding = "An earlier criterion or setting did not give these confirmations:"
         blocks.append(Paragraph(f"**{finding}** {', '.join(named)}. {_CHANGED}"))
     if doubts := tuple(f"{name} {doubt}" for name, doubt in trust["least"].items() if name in confirmed):
         blocks += [Paragraph("These confirmations deserve the least trust:"), Bullets(doubts)]
-    return [*blocks, Paragraph(Link("The amendments list every earlier criterion, and why it changed.", "amendments"))]
+    if untested := [claim.id for claim in _tested_here(material) if claim.id not in material.tested]:
+        blocks.append(Paragraph(f"This run is no test on new seeds of today's criteria for {', '.join(untested)}."))
+    return blocks
 
 
 def trust_blocks(material: Material, amendments: Amendments) -> list[Block]:
-    blocks = [Heading(3, "How far the verdicts can be trusted"), *_criterion_blocks(material, amendments)]
+    blocks = [Heading(2, "How far the verdicts can be trusted"), *_criterion_blocks(material, amendments)]
     if differing := other_verdicts(material):
         finding = f"These verdicts came out otherwise on another CPU: {', '.join(differing)}."
         title = "Verdicts that differ between CPUs, with this run's in bold"
         rows = tuple(row for of_claim in differing.values() for row in of_claim)
         blocks += [Paragraph(f"**{finding}** {_OTHER_CPUS}"), Table("other_cpus", title, _COLUMNS, rows)]
-    return [*blocks, FilesOnly("", (cpu_table(material),))]
+    return blocks

@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import replace
 
 from plots.estimates.measured import FAILED_CHECK
-from plots.pages.claim_sentences import IN_FULL, NEEDS, measurement_sentence, reworded
+from plots.pages.claim_sentences import FINDINGS, IN_FULL, INSTEAD, measurement_sentence, reworded
+from plots.pages.outline import filled
 from plots.render.blocks import Block, Details, Row, Table
 from plots.render.formats import NOTHING
 from plots.render.text import Link
 from plots.verdicts import EMULATED, Kind, Verdict
 from plots.verdicts.evidence import Evidence, Judged
+from plots.verdicts.groups import ClaimGroup, group_of
 from plots.verdicts.material import Material
 from plots.verdicts.rules import BESIDE
 
@@ -19,6 +22,7 @@ from plots.verdicts.rules import BESIDE
 _OUTCOMES = {"criterion met": Kind.CONFIRMED, "criterion missed": Kind.REFUTED}
 # Short reasons stay beside the verdict, instead of moving to the column of reasons.
 _MARKS = ("", NOTHING, BESIDE.reason, "oversubscribed", "control", *_OUTCOMES)
+_WITHOUT_WIDTH = re.compile(r"([\d.]+) \[\1, \1\]")  # an interval whose ends are printed like its figure
 _REASONS = {
     "n = ": "There are too few runs for a verdict.",
     "no interval": "The runs give no interval.",
@@ -28,8 +32,7 @@ _REASONS = {
     "oversubscribed": "The runs had more busy workers than cores.",
     "our threshold missed": "Our threshold was missed, but the document names none.",
     "the share mostly shows": "The shares are not comparable, since a whole round takes another time on this machine.",
-    "the document lists a GPU": "The document learned on a GPU, and this run loses more time by learning on a CPU.",
-    "four processes with": "That tests nothing, since an added delay always divides almost perfectly among workers.",
+    "the document lists a GPU": "We assume that the document learned on its GPU, and this run learned on a CPU.",
 }
 
 
@@ -37,7 +40,8 @@ def verdict_cell(verdict: Verdict) -> Verdict:
     """The verdict without its reason, but marked if it is emulated or close."""
     marks = {EMULATED: EMULATED in verdict.reason, "close": verdict.is_close}
     marked = Verdict(verdict.kind, ", ".join(mark for mark, applies in marks.items() if applies))
-    return Verdict(verdict.kind, words=verdict.kind.value) if verdict.kind is Kind.NOT_JUDGED else marked
+    unjudged = Verdict(verdict.kind, words=verdict.words or verdict.kind.value)
+    return unjudged if verdict.kind is Kind.NOT_JUDGED else marked
 
 
 def _sentence(reason: str) -> str:
@@ -92,17 +96,32 @@ def figure_and_reason(claim: Judged) -> str:
     """Sentences on the measurements that decide the verdict, and then any reason that they do not show."""
     rows = deciding_evidence(claim)
     confirming = [row for row in claim.evidence if row.verdict.kind is Kind.CONFIRMED]
-    if claim.verdict.kind is Kind.CONFIRMED and claim.id in IN_FULL:
-        rows = confirming
+    if claim.id in IN_FULL:
+        rows = [row for row in claim.evidence if row.n and row.verdict.kind is not Kind.NOT_JUDGED]
     elif len(rows) == 2:
         # The two sides of a mixed verdict are easier to compare if they state the same quantity.
         rows[0] = next((row for row in confirming if row.what == rows[1].what), rows[0])
     sentences = [measurement_sentence(claim.id, row) for row in rows]
-    if sentences and claim.id in NEEDS:
-        sentences.append(NEEDS[claim.id])
     if (reason := reason_cell(claim)) != NOTHING or not sentences:
         sentences.append(reworded(reason))
     return " ".join(sentences)
+
+
+def claim_sentence(material: Material, claim: Judged) -> str:
+    """The claim's first sentence in claim_sentences.toml whose estimates the run has, or else its deciding rows."""
+    is_testable = group_of(claim, material.experiments[claim.id]) is not ClaimGroup.NOT_TESTABLE
+    templates = (FINDINGS if is_testable else INSTEAD).get(claim.id, [])
+    if sentences := filled(templates, "", material.estimates):
+        return _WITHOUT_WIDTH.sub(r"\1", sentences[0]).replace("NOTE", reworded(claim.note)).strip()
+    return figure_and_reason(claim)
+
+
+def claim_reason(material: Material, claim: Judged) -> str:
+    """The claim's sentence, after the reason why it cannot be tested, if there is one."""
+    sentence = claim_sentence(material, claim)
+    if claim.verdict.kind is not Kind.NOT_COMPARABLE or reason_cell(claim) in sentence:
+        return sentence
+    return f"{reason_cell(claim)} {sentence}"
 
 
 def verdict_table(material: Material, claims: Sequence[Judged]) -> Table:
@@ -111,12 +130,12 @@ def verdict_table(material: Material, claims: Sequence[Judged]) -> Table:
     for claim in claims:
         summary = material.experiments[claim.id].summary or claim.text
         link = Link(f"{claim.id} {summary}", material.study_of(claim.id).name, claim.id)
-        shown.append(Row((link, verdict_cell(claim.verdict), figure_and_reason(claim))))
+        shown.append(Row((link, verdict_cell(claim.verdict), claim_reason(material, claim))))
         # What follows a semicolon is a detail, which the claim's own table of evidence shows.
         measured = [(row.where, row.what.split("; ")[0], row.figure, str(row.n)) for row in deciding_evidence(claim)]
         for cells in measured or [(NOTHING, NOTHING, NOTHING, NOTHING)]:
             rows.append(Row((link, *cells, verdict_cell(claim.verdict), reason_cell(claim))))
-    title = "The documents' claims, with the measurements that decide them"
+    title = "The documents' claims, and what was measured"
     columns = ("claim", "setting", "quantity", "measured", "n", "verdict", "reason")
     data = Table("verdicts", title, columns, tuple(rows), frozenset({3, 4}), frozenset({3}))
     return Table("verdicts", title, ("claim", "verdict", "reason"), tuple(shown), data=data)

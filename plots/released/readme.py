@@ -7,7 +7,7 @@ from pathlib import Path
 from plots import readme
 from plots.pages.headline import answered_tables
 from plots.pages.parts import names_of_parts, with_parts
-from plots.released.pages.answers import answers
+from plots.released.pages.answers import answers, tally_text
 from plots.render.blocks import Bullets, Paragraph
 
 GRID_FIGURE = readme.ROOT / "docs/stopwatch.svg"
@@ -22,6 +22,7 @@ def with_tables(text: str, records: Path) -> str:
     material = readme.gather(records)
     tables = answered_tables(material)
     parts = readme.document_parts(material) | readme.front_page_parts()
+    parts["text: tally"] = readme.part_text(Paragraph(tally_text(material)))
     parts["text: answers"] = readme.part_text(Bullets(answers(material, tables)))
     for hook in material.hooks("readme_tables"):
         parts |= {f"table: {name}": readme.part_text(table) for name, table in hook(material.records).items()}

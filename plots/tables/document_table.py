@@ -33,7 +33,7 @@ class Answered:
     limit: str = ""  # the main limit of that finding
     regime: str = ""  # the kind of step cost in its timings
     fitted: tuple[str, ...] = ()  # each row's speedup by Amdahl's law, fitted to the document's own figures
-    with_real_steps: tuple[str, ...] = ()  # a last row for the README's form of the table, without emulated steps
+    with_real_steps: tuple[str, ...] = ()  # a further row for the README's form of the table, without emulated steps
 
     def with_fit(self, table: Table) -> Table:
         """A form of the table for a page, with the fitted speedups beside the reported ones."""

@@ -71,6 +71,7 @@ NOT_RECORDED = "not recorded"  # the release that made the records did not measu
 OVERSUBSCRIBED = not_judged("oversubscribed")
 BEATS_BOUND = Verdict(Kind.INCONCLUSIVE, "beats its bound")
 FAILS_CHECK = Verdict(Kind.INCONCLUSIVE, FAILED_CHECK)
+DESCRIPTION = Verdict(Kind.NOT_JUDGED, "the document describes a method", words="description")
 NO_FIGURE = not_judged("–")  # the document has none
 
 

@@ -28,6 +28,8 @@ class Amendment:
     general: bool  # whether it changes the method of all studies, rather than one experiment
 
 
+# Earlier criteria gave a verdict on every claim, so they lack the parameters that now withhold one.
+_JUDGED = dict.fromkeys(("command", "if_steps_sleep", "not_comparable"), "")
 Amendments = dict[str, list[Amendment]]
 Outcomes = Iterator[tuple[str, str, bool]]
 
@@ -64,7 +66,7 @@ def _by_parameters(material: Material, names: list[str], changes: dict[str, Any]
             yield name, "", False
             continue
         study, today = material.study_of(name), next(claim for claim in material.claims if claim.id == name)
-        earlier = replace(study.experiment(name), parameters={**study.experiment(name).parameters, **changes})
+        earlier = replace(study.experiment(name), parameters=study.experiment(name).parameters | _JUDGED | changes)
         study = replace(study, experiments=tuple({**study.by_id, name: earlier}.values()))
         claims = judge_study(study, material.documents, material.records)
         yield name, *_outcome(next(claim for claim in claims if claim.id == name), today)

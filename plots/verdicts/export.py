@@ -12,6 +12,7 @@ from plots.render.cells import Bounds, Number
 from plots.render.text import plain
 from plots.verdicts import Verdict
 from plots.verdicts.amendments import Amendments
+from plots.verdicts.groups import group_of
 from plots.verdicts.material import Material
 from plots.verdicts.summary import summary_table
 
@@ -68,7 +69,8 @@ def verdict_data(material: Material, amendments: Amendments) -> dict[str, Any]:
         ]
         said = {"text": claim.text, "note": plain(claim.note)}
         outcome = {**_verdict(claim.verdict), "close": claim.verdict.is_close}
-        claims.append({**about(claim.id), **said, **outcome, "evidence": evidence})
+        group = group_of(claim, material.experiments[claim.id]).value
+        claims.append({**about(claim.id), **said, **outcome, "evidence": evidence, "group": group})
     plan = material.records.plan
     header = {"schema_version": SCHEMA_VERSION, "kind": "verdicts", "machine": plan["machine"], "build": plan["build"]}
     return {**header, "profile": plan["profile"]["name"], "figures": figures, "claims": claims}

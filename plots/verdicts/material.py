@@ -21,8 +21,9 @@ from plots.records import RecordSet, load_records
 from plots.records.lazy_record import read_lazily
 from plots.render.text import literal
 from plots.studies import StoredStudy, claims_of, own_function
-from plots.verdicts import Kind, Verdict, emulated, not_judged, not_run, resting_on
+from plots.verdicts import DESCRIPTION, Kind, Verdict, emulated, not_judged, not_run, resting_on
 from plots.verdicts.evidence import Judged, conclude
+from plots.verdicts.rules import beside
 
 _STRICTER = "our threshold missed"
 
@@ -71,9 +72,21 @@ class Material:
         return next(study for study in self.studies if experiment in study.by_id)
 
 
+def _illustrated(claim: Judged, verdict: Verdict) -> Judged:
+    return replace(claim, verdict=verdict, evidence=tuple(map(beside, claim.evidence)))
+
+
 def fair_verdict(claim: Judged, experiment: Experiment) -> Judged:
-    """Withholds a verdict from a test of another system, and a refutation by a threshold that the document lacks."""
+    """Withholds a verdict from a description, from steps that sleep, and from a test of another system.
+
+    Nor can a threshold that the document lacks refute its claim.
+    """
     why, kind = experiment.parameters.get("not_comparable"), claim.verdict.kind
+    if experiment.parameters.get("command") and kind is not Kind.NOT_RUN:
+        return _illustrated(claim, DESCRIPTION)
+    needs = experiment.parameters.get("if_steps_sleep")
+    if needs and claim.decided_by == REGIME_NAMES["wait"] and kind is not Kind.NOT_RUN:
+        return _illustrated(claim, Verdict(Kind.NOT_COMPARABLE, needs))
     if why and kind is not Kind.NOT_RUN:
         verdict = Verdict(Kind.NOT_COMPARABLE, why)
     elif experiment.parameters.get("stricter_than_claim"):

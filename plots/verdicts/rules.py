@@ -85,6 +85,13 @@ def best_training_return(record: Record) -> float:
     return max((p["training_return"] for p in record["curve"] if p["training_return"] is not None), default=math.nan)
 
 
+def initial_weights_note(runs: Sequence[Record]) -> str:
+    """A sentence for runs of a document's listing that lack its initial weights, as older records do, or else ''."""
+    if all(run["configuration"].get("hyperparameters", {}).get("uniform_initialisation") for run in runs):
+        return ""
+    return "These runs start from orthogonal weights, whereas the listing has PyTorch's default ones."
+
+
 def steps_per_second(record: Record) -> float:
     return float(record["steps_per_second"])
 

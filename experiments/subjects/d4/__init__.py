@@ -1,1 +1,1 @@
-"""The PPO report's (D4) three programs in PyTorch and Ray, written from its description."""
+"""Our reconstruction of the PPO document's (D4) programs. docs/documents.md lists what it assumes."""

@@ -1,8 +1,8 @@
-"""Trains the PPO report's own program on Pendulum-v1 and writes its record. Options mean what `prl train`'s do.
+"""Trains our reconstruction of the PPO document's program, and writes its record. Options mean what `prl train`'s do.
 
 --collect serial                 single process; with --envs 4, the loop of the document's parallel listing
 --collect processes --workers 4  parallel: one process for each environment, behind Gymnasium's AsyncVectorEnv
---collect ray-vector --workers 4 parallel, with the document's RayVecEnv: one remote call for each step
+--collect ray-vector --workers 4 distributed, with the document's RayVecEnv: one remote call for each step
 --collect ray --workers 4        distributed: Ray actors with a copy of the policy each
 """
 

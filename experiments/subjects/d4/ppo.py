@@ -4,8 +4,8 @@
   L   = mean[ -min(r A, clip(r, 1 - eps, 1 + eps) A) ] + c_v mean[ (V - R)^2 ],   r = pi(a|s) / pi_old(a|s)
 
 Source: Schulman et al., "Proximal policy optimization algorithms" (2017), equations 7, 9 and 11. The document gives a
-shared trunk of width 256, a linear mean, a free log deviation that starts at 0, a value head of several layers, and the
-constants below. What it leaves open defaults to preset d4.
+shared trunk of width 256, a linear mean, a free log deviation that starts at 0, and the constants below. It omits the
+layers of the trunk and of the value head. Those, the initial weights and OpenSettings are our assumptions.
 """
 
 from __future__ import annotations
@@ -66,7 +66,7 @@ def _linear(inputs: int, outputs: int, gain: float = math.sqrt(2)) -> nn.Linear:
 
 
 class ActorCritic(nn.Module):
-    """The document's network for Pendulum-v1, with 3 observations and 1 action."""
+    """Our reading of the document's network for Pendulum-v1, with 3 observations and 1 action."""
 
     def __init__(self, settings: OpenSettings):
         super().__init__()

@@ -1,8 +1,8 @@
 """The PPO report's ways to sample a round.
 
-Single process and parallel: the main process chooses the actions for a vector environment, whose environments are in
-that process, in one process each, or in one Ray actor each.
-Distributed: each Ray actor gets the weights and samples its share of the steps.
+With a vector environment, the main process chooses the actions. The environments are in that process or in one process
+each (parallel), or in one Ray actor each (RayVecEnv, which the document calls distributed).
+In distributed PPO, each Ray actor gets the weights and samples its share of the steps.
 """
 
 from __future__ import annotations

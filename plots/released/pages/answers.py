@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Mapping
 
-from plots.pages.answers import amended_counts, opening, stated_claims
+from plots.pages.answers import amended_counts, decidable_claims, opening, stated_claims
 from plots.pages.headline import Answered
 from plots.pages.standard.notes import listed
 from plots.released.pages.checks import checks_sentence
@@ -73,3 +73,25 @@ def amended_link(claims: Iterable[Judged], amendments: Amendments) -> Link:
     amended, changed = amended_counts(claims, amendments)
     text = f"We changed the criteria of {amended} claims after seeing data. For {changed}, that changes the verdict."
     return Link(text, "amendments")
+
+
+def _counts_text(claims: Iterable[Judged]) -> str:
+    counts = Counter(claim.verdict.kind for claim in claims)
+    return listed([f"{counts[kind]} {kind.value}" for kind in Kind if counts[kind]])
+
+
+def tally_text(material: Material) -> str:
+    """Counts the verdicts that measurements decide, and those of them that were tested under frozen criteria."""
+    stated = stated_claims(material.claims)
+    decidable = decidable_claims(material)
+    count = "all" if len(decidable) == len(stated) else len(decidable)
+    sentences = [f"**Our measurements can test {count} of the documents' {len(stated)} claims.**"]
+    if decidable:
+        sentences.append(f"Their verdicts are {_counts_text(decidable)}.")
+    if others := [claim for claim in stated if claim not in decidable]:
+        sentences.append(f"The others are {_counts_text(others).replace('refuted', 'refuted by argument')}.")
+    if tested := sum(claim.id in material.tested for claim in decidable):
+        sentences.append(f"We amended criteria after early runs, froze them, and tested {tested} claims on new seeds.")
+    else:
+        sentences.append("None is a test on new data, because today's criteria were not frozen for this run.")
+    return " ".join(sentences)

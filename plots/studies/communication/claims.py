@@ -12,7 +12,7 @@ from plots.estimates.estimates import Estimates
 from plots.records import Record, RecordSet
 from plots.verdicts import Kind, Verdict, all_of, any_of, by_parts, judge_above, judge_below, not_run, resting_on
 from plots.verdicts.evidence import Evidence, Judged, conclude, evidence_of, no_evidence
-from plots.verdicts.rules import NO_PAIRS, Rules, beside
+from plots.verdicts.rules import BESIDE, NO_PAIRS, Rules, beside
 
 _AS_IS = REGIME_NAMES["as_is"]
 _WITH_WAITING = "communication.overhead_seconds_ratio"
@@ -94,7 +94,8 @@ def _remedies(experiment: Experiment, records: RecordSet) -> dict[str, Evidence]
         cells = [remedy["cell"], remedy["against"]]
         helps = rules.why_not_timed(cells) or partial(judge, line=experiment.parameters["line"])
         comparison = f"communication.{remedy['comparison']}"
-        remedies[remedy["name"]] = rules.evidence(_SLOW_LINK, what, comparison, cells, helps)
+        row = rules.evidence(_SLOW_LINK, what, comparison, cells, helps)
+        remedies[remedy["name"]] = row if remedy.get("decides", True) else beside(row)
     return remedies
 
 
@@ -109,5 +110,5 @@ def judge_claim(experiment: Experiment, documents: Documents, records: RecordSet
     verdict = all_of(verdicts) if remedies_agree and verdicts[0].kind is not Kind.CONFIRMED else any_of(verdicts)
     in_shared_memory = [beside(row) for row in earlier.evidence if row.where == _AS_IS]
     claim = conclude(experiment, documents, verdict, [*remedies.values(), *in_shared_memory])
-    outcomes = ", and ".join(f"{name} was {row.verdict.kind.value}" for name, row in remedies.items())
+    outcomes = ", and ".join(f"{name} was {row.verdict.kind.value}" for name, row in remedies.items() if row.verdict != BESIDE)
     return replace(claim, note=f"Over a slow link, {outcomes}. {_UNEQUAL_ACTORS}")

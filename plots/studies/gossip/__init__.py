@@ -22,11 +22,6 @@ from plots.verdicts.evidence import Evidence, Judged, conclude, no_evidence
 from plots.verdicts.rules import BESIDE, UNPAIRED, Rules, held_rows
 from prl.statistics import Estimate
 
-_WITH_CLIPPING = (
-    " With the preset's clipping, {} seeds held the target with a server, {} with gossip, and {} with workers that "
-    "never synchronise."
-)
-
 
 def special_blocks(study: Study, documents: Documents, records: RecordSet) -> Iterator[Block | None]:
     rules = Rules(records, study.name)
@@ -66,10 +61,4 @@ def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged
     for row in parameters["speeds"]:
         cells = [row["cell"], row["other"]]
         evidence.append(rules.evidence(row["label"], "steps/s, ratio", "gossip.speedup", cells, BESIDE, UNPAIRED))
-    judged = conclude(claim, documents, all_of([*verdicts, together]), evidence)
-    note = "Runs without gradient clipping decide."
-    clipped = [rules.estimates.of("gossip.held", f"learning-{name}") for name in ("server", "ring", "apart")]
-    seeds = [f"{round(share.value * share.n)} of {share.n}" for share in clipped if share]
-    if len(seeds) == len(clipped):
-        note += _WITH_CLIPPING.format(*seeds)
-    return [replace(judged, note=note) if judged.verdict.kind is Kind.CONFIRMED else judged]
+    return [conclude(claim, documents, all_of([*verdicts, together]), evidence)]

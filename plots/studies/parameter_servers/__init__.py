@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import replace
+from itertools import product
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
@@ -72,9 +73,13 @@ def judge_faster_per_update(experiment: Experiment, documents: Documents, tabula
                 if other == merge:
                     asynchronous[where, words] = ratio
     table, (serial, average, _) = next(iter(judge.parameters["tables"].items()))
-    for unit, words in _UNITS.items():
-        if ratio := judge.of(f"{unit}_ratio", "servers-whole-2", average, part=part):
-            where = f"{table} with merge rate 1"
+    variants = {
+        ("servers-whole-2", average): f"{table} with merge rate 1",
+        ("servers-stale-2", average): f"{table} with stale tables",
+        ("servers-lake-stale-2", "servers-lake-average-2"): "FrozenLake-v1 with stale tables",
+    }
+    for (cells, where), (unit, words) in product(variants.items(), _UNITS.items()):
+        if ratio := judge.of(f"{unit}_ratio", *cells, part=part):
             judge.add(where, f"{words} to an error of 5 %, the asynchronous server / averaged", ratio, BESIDE)
             asynchronous[where, words] = ratio
     ratio = judge.of("changes_ratio", serial, judge.parameters["more"], part=part)

@@ -25,6 +25,7 @@ _FORMS = {
     "servers-average-2": ("synchronous: averaged", SLATE),
     "servers-merge-2": ("asynchronous: merged, rate 1/2", SALMON),
     "servers-whole-2": ("asynchronous: merged, rate 1", SAND),
+    "servers-stale-2": ("asynchronous: merged, rate 1/2, kept stale", TURQUOISE),
     "servers-gradients-2": ("gradients sent, no barrier", LAVENDER),
     "servers-shared-2": ("shared table", LIME),
 }

@@ -7,7 +7,7 @@ import math
 import numpy as np
 from numpy.typing import NDArray
 
-from experiments.criteria.kinds import COUNT, DEVIATION, STEPS, QuantityKind, measures
+from experiments.criteria.kinds import COUNT, DEVIATION, SECONDS_TO_TARGET, STEPS, QuantityKind, measures
 from experiments.criteria.quantities import evaluation_returns
 from plots.verdicts.controls import per_worker
 from plots.records import Record
@@ -22,6 +22,13 @@ def transitions_to(record: Record, part: float) -> float:
     """Until ||Q - Q*|| is at most `part` of the largest |Q*|, at a look; infinity where it never was."""
     line = part * float(record["optimum"]["largest_value"])
     return next((float(point["steps"]) for point in record["curve"] if point["error"] <= line), math.inf)
+
+
+@measures(SECONDS_TO_TARGET)
+def seconds_to(record: Record, part: float) -> float:
+    """The seconds of learning until the same error. A run that never has it counts with all its seconds."""
+    steps = min(transitions_to(record, part), record["curve"][-1]["steps"])
+    return next(float(point["seconds"]) for point in record["curve"] if point["steps"] >= steps)
 
 
 def changes_of(record: Record) -> float:

@@ -88,7 +88,7 @@ def audit_blocks(experiment: Experiment, documents: Documents, records: RecordSe
         "the seconds of a round in the communication table": number(implied.round_seconds),
         "the steps/s of such a round": whole(implied.steps_per_second),
         f"the seconds that a round with {workers} workers loses against ideal scaling": number(taken - ideal),
-        "the part of that loss that the reported communication explains": percent(stated / (taken - ideal)),
+        f"the part of that loss that the reported communication explains, if it is that of {workers} workers": percent(stated / (taken - ideal)),
     }
     rows = tuple(map(Row, (figures | _return_figures(documents, records)).items()))
     table = Table("D4.implied", "What else follows from the PPO document's figures", ("quantity", "value"), rows, frozenset({1}))

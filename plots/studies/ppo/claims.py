@@ -19,7 +19,7 @@ from plots.studies.ppo.programs import mode_name
 from plots.studies.ppo.side_by_side import WITHOUT_DESIGN, has_design, out_of_reach
 from plots.studies.ppo.timing import Timing, learning_share, round_seconds
 from plots.verdicts import Kind, Verdict, all_of, any_of, by_parts, decide, judge_above, judge_below, not_run
-from plots.verdicts.rules import BESIDE, NO_PAIRS
+from plots.verdicts.rules import BESIDE, NO_PAIRS, beside
 from prl.statistics import Estimate
 
 _FORMS = {
@@ -76,7 +76,8 @@ def _against_distributed(
                 ratio = timing.estimates.of("ppo.parallel_over_distributed", *cells)
                 parts.append(_missing(timing, cells) or (judge(ratio) if ratio else NO_PAIRS))
                 what = f"{' / '.join(map(mode_name, cells))}, {setting['workers']} workers"
-                evidence.append(evidence_of(where, what, ratio, parts[-1]))
+                row = evidence_of(where, what, ratio, parts[-1])
+                evidence.append(row if timing.regime in experiment.parameters["decides"] else beside(row))
             judged = [part for part in parts if part.kind not in (Kind.NOT_RUN, Kind.NOT_JUDGED)]
             if parts and timing.regime in experiment.parameters["decides"]:
                 verdicts[f"{where}, {setting['workers']} workers"] = combine(judged) if judged else parts[0]
@@ -96,7 +97,10 @@ def _by_each_form(claim: Judged, pairs: list[dict[str, Any]]) -> Judged:
     undecided = [verdict for verdict in verdicts if verdict.kind is Kind.INCONCLUSIVE]
     outcomes = ", and ".join(f"{row.verdict.kind.value} if {_FORMS.get(form, form)}" for form, row in forms.items())
     where = "; ".join(dict.fromkeys(row.where for row in forms.values()))
-    return replace(claim, verdict=by_parts(undecided or verdicts), decided_by=where, note=f"The claim is {outcomes}.")
+    note = f"The claim is {outcomes}."
+    if len(forms) < len(_FORMS):
+        note += " This run cannot judge the document's other form of it."
+    return replace(claim, verdict=by_parts(undecided or verdicts), decided_by=where, note=note)
 
 
 def judge_c1(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
@@ -152,7 +156,8 @@ def judge_c3(experiment: Experiment, documents: Documents, records: RecordSet) -
         assert steps is not None and final is not None
         parts = [judge_effect(steps.scaled(-1), parameters["reported_saving"]), judge_effect(final, parameters["reported_gain"])]
         if cell == parameters["decides"] and parts[0].kind is Kind.REFUTED:
-            note = f"A mean saving of the reported {whole(parameters['reported_saving'])} steps is excluded."
+            note = f"A mean saving of the reported {whole(parameters['reported_saving'])} steps is excluded"
+            note += f", and the gain in return is {parts[1].kind.value}."
         reached = " and ".join(learning.held_cell(name, threshold) for name in (cell, single))
         what = f"steps to -200, difference ({reached} held it)"
         evidence.append(Evidence(where, what, unreached_cell(steps) or whole(steps.value), interval(steps, 1), steps.n, parts[0]))
@@ -181,11 +186,7 @@ def judge_c4(experiment: Experiment, documents: Documents, records: RecordSet) -
         listed = ", ".join(f"{percent(share.value)} with {timing.workers(cell)}" for cell, share in shares.items() if share)
         what = f"rise in communication's share for each doubling of the {mode_name(many)}; the share is {listed}"
         evidence.append(share_evidence(where, what, slope, verdict))
-    claim = _overall(experiment, documents, evidence)
-    if claim.verdict.kind is Kind.CONFIRMED and claim.decided_by == REGIME_NAMES["wait"]:
-        if Timing(records, "wait").workers(many) > records.usable_cores:
-            return replace(claim, note="The workers share cores, which favours the claim.")
-    return claim
+    return _overall(experiment, documents, evidence)
 
 
 def _learned_on_gpu(timing: Timing, cell: str) -> bool:
@@ -241,7 +242,7 @@ _JUDGES = {
 
 
 def _with_ours(experiment: Experiment, documents: Documents, records: RecordSet) -> Judged:
-    """A claim about Ray is judged on the document's program. The same figures of ours stand beside, unjudged."""
+    """A claim about Ray is judged on our reconstruction. The same figures of ours stand beside, unjudged."""
     judge, parameters = _JUDGES[experiment.id], experiment.parameters
     if "ours" not in parameters:
         return judge(experiment, documents, records)

@@ -14,12 +14,12 @@ from plots.studies.ppo.timing import Timing
 from plots.studies.ppo.timing_figures import TITLES
 
 _CURVES = (
-    ("learning.document-n1", "the PPO document's settings, 1 environment", SLATE),
-    ("learning.document-n4", "the PPO document's settings, 4 environments", TURQUOISE),
+    ("learning.document-n1", "preset d4-faithful, 1 environment", SLATE),
+    ("learning.document-n4", "preset d4-faithful, 4 environments", TURQUOISE),
     ("learning.d4-n1", "preset d4, 1 environment", LIME),
     ("learning.d4-n4", "preset d4, 4 environments", PINE),
     ("learning.d4-n16", "preset d4, 16 environments", SALMON),
-    ("learning.faithful-n4", "best faithful (the document's design)", SAND),
+    ("learning.faithful-n4", "best faithful (our reconstruction in PyTorch)", SAND),
     ("learning.best-n4", "best with deviations", LAVENDER),
 )
 # The last two lie on each other where processes and ranks are equally fast: dashes show both.

@@ -1,4 +1,4 @@
-"""The PPO document's own programs, measured here: speed by phase, and their learning beside preset d4's."""
+"""Our reconstruction of the PPO document's programs: speed by phase, and their learning beside preset d4's."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def programs_table(experiment: Experiment, records: RecordSet, documents: Docume
             verdict = not_judged(amdahl_remark(timing, cell, single))
         subjects.append(Subject(label, name, f"{regime}.{single}", verdicts.get(name, verdict)))
     return subject_table(
-        experiment.id, "The PPO document's programs in PyTorch, and the phases of a round", records, subjects
+        experiment.id, "Our reconstruction in PyTorch, and the phases of a round", records, subjects
     )
 
 

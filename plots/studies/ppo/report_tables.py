@@ -28,12 +28,16 @@ from prl.statistics import Estimate
 
 Experiments = dict[str, Experiment]
 _STEPS = {"as_is": "steps at native cost", "busy": "emulated CPU-bound steps", "wait": "emulated steps"}
+_WITH_PUT = "ms, Ray with `ray.put`"
 _HOSTS = "hosts, prl"
 _SPEED_TABLES = {
     "speed": ("Speedup", "speedup", "Training speed of PPO on Pendulum-v1"),
     "scaling": ("Scaling", "scaling", "Scaling of distributed PPO"),
 }
-_PROGRAMS = Paragraph("'PyTorch' is the PPO document's program, written again in PyTorch and Ray.")
+_PROGRAMS = Paragraph(
+    "'PyTorch' is our reconstruction of the PPO document's program. Its distributed PPO has Ray actors, and its "
+    "parallel PPO has Gymnasium's `AsyncVectorEnv`."
+)
 _SHARES = {
     Kind.EXCEEDED: "Ray's share of a round is lower than reported",
     Kind.NOT_REACHED: "Ray's share of a round is higher than reported",
@@ -64,16 +68,16 @@ def speedup_answer(timing: Timing, workers: int, reported: float) -> str:
     """Compares the reported speedup with PyTorch's. prl is left out, because its emulated steps sleep longer."""
     text = f"The PPO document gives a speedup of {reported:.1f} with {workers} workers"
     if gain := sound(timing.speedup(f"torch-ray-{workers}")):
-        return f"{text}; here, with {_STEPS[timing.regime]}, its design in PyTorch reaches {inline_cell(gain)}."
-    return f"{text}; its own program has no valid measurement here."
+        return f"{text}; here, with {_STEPS[timing.regime]}, our reconstruction reaches {inline_cell(gain)}."
+    return f"{text}; our reconstruction has no valid measurement here."
 
 
 def convergence_answer(experiment: Experiment, documents: Documents, learning: Learning, row: dict[str, Any]) -> str:
     reported, target = documents.row(experiment.id, *row["document"]), experiment.parameters["threshold_return"]
     text = f"With {reported['workers']} workers, the PPO document needs {whole(reported['steps_to_minus_200'])} steps"
     median = inline(*learning.steps_cells(row["cell"], target, HELD)[:2])
-    here = f"the median seed of prl needs {median}" if learning.seeds(row["cell"]) else "that was not measured"
-    return f"{text} to reach a return of {target:g}; here {here}."
+    held = f"the median seed of prl needs {median} to hold it"
+    return f"{text} to reach a return of {target:g}; here {held if learning.seeds(row['cell']) else 'that was not measured'}."
 
 
 def communication_answer(records: RecordSet, time: Comparison, share: Comparison) -> str:
@@ -174,7 +178,10 @@ def convergence(experiments: Experiments, documents: Documents, records: RecordS
         if of_steps.kind is not of_return.kind:
             cells["verdict"] = replace(of_steps, words=f"steps: {of_steps.kind.value}; return: {of_return.kind.value}")
         rows.append(cells)
-    title = "Convergence of PPO on Pendulum-v1"
+    title = (
+        f"Convergence of PPO on Pendulum-v1; prl's columns are the median steps until five evaluations in a row reach "
+        f"{target:g}, and the interquartile mean of the final returns"
+    )
     if stated[1]["cell"] == stated[2]["cell"] and learning.seeds(stated[1]["cell"]):
         title += "; the last two rows share their runs"
     table = document_table("convergence", title, rows)
@@ -182,17 +189,18 @@ def convergence(experiments: Experiments, documents: Documents, records: RecordS
     difference = learning.estimates.of("ppo.paired_steps_difference", stated[1]["cell"], stated[0]["cell"])
     saving = difference.scaled(-1) if difference else None
     finding = _saving_finding(records, saving, experiments["D4.c3"].parameters["reported_saving"])
-    limit = sentences.convergence_limit(saving)
+    ends = [learning.estimates.of("ppo.ends_at_target", row["cell"]) for row in stated[:2]]
+    limit = f"{sentences.relapse_sentence(ends, target)} {sentences.convergence_limit(saving)}".strip()
     return Answered("Convergence", answer, table, figures, drawing="learning-over-steps", finding=finding, limit=limit)
 
 
-def _row_with_lists(stacked: Cells, time: Estimate, share: Estimate | None) -> Cells:
-    """The row of Ray's trajectories as lists of small arrays, with the reported figures of the row `stacked`."""
-    cells: Cells = {heading: cell if heading.endswith("reported") else NOTHING for heading, cell in stacked.items()}
-    cells["communication"] = "trajectories as lists"
+def _alternative_row(usual: Cells, label: str, time: Estimate, share: Estimate | None) -> Cells:
+    """The row of another way in which Ray can send something, with the reported figures of the row `usual`."""
+    cells: Cells = {heading: cell if heading.endswith("reported") else NOTHING for heading, cell in usual.items()}
+    cells["communication"] = label
     cells["ms, Ray"] = inline_cell(time, 2)
     cells["% of a round, Ray"] = inline_cell(share, 2, 100)
-    return cells | verdict_cells(not_judged("the document names no format"))
+    return cells | verdict_cells(not_judged("the document does not say how it sends them"))
 
 
 def communication(experiments: Experiments, documents: Documents, records: RecordSet) -> Answered:
@@ -208,18 +216,22 @@ def communication(experiments: Experiments, documents: Documents, records: Recor
             "communication": time.label,
             "ms, reported": tenths(time.document),
             "ms, Ray": inline_cell(time.design, 2),
-            "ms, Ray with `ray.put`": inline_cell(time.put, 2),
             "ms, prl": inline_cell(time.ours, 2),
             "% of a round, reported": tenths(100 * share.document),
             "% of a round, Ray": inline_cell(share.design, 2, 100),
             "% of a round, prl": inline_cell(share.ours, 2, 100),
         }
-        rows.append(cells | verdict_cells(share.verdict, _SHARES.get(share.verdict.kind, "")))
+        cells |= verdict_cells(share.verdict, _SHARES.get(share.verdict.kind, ""))
+        # Only the CSV file has this column, and only if it was measured. It comes last, so that no other one moves.
+        rows.append(cells | {_WITH_PUT: inline_cell(time.put, 2)})
     *parts, total = shares
     title = f"Communication in a round of distributed PPO, with {total.workers} workers and {_STEPS[total.regime]}"
     lists = f"torch-ray-lists-{total.workers}"
     if as_lists := transfer(timing, lists, ("trajectories",), as_share=False):
-        rows.append(_row_with_lists(rows[1], as_lists, transfer(timing, lists, ("trajectories",), as_share=True)))
+        share_of_lists = transfer(timing, lists, ("trajectories",), as_share=True)
+        rows.append(_alternative_row(rows[1], "trajectories as lists", as_lists, share_of_lists))
+    if times[0].put:
+        rows.append(_alternative_row(rows[0], "weights through the object store", times[0].put, shares[0].put))
     hosts = [timing.hosts(f"mpi-{total.workers}")] * len(rows)
     table = with_hosts(document_table("communication", title, rows), hosts, 1, _HOSTS)
     quantity = "communication share" if total.regime == "as_is" else "emulated communication share"
@@ -227,7 +239,8 @@ def communication(experiments: Experiments, documents: Documents, records: Recor
     answer = communication_answer(records, times[-1], total)
     finding = sentences.communication_finding(times, as_lists)
     limit = f"{clock_sentence(one_clock)} {sentences.communication_limit(documents, total.workers)}"
-    return Answered("Communication", answer, table, figures, finding=finding, limit=limit, regime=total.regime)
+    answered = Answered("Communication", answer, table, figures, finding=finding, limit=limit, regime=total.regime)
+    return replace(answered, omits=(_WITH_PUT,))
 
 
 def document_tables(experiments: Experiments, documents: Documents, records: RecordSet) -> list[Answered]:

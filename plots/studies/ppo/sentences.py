@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
+from plots.estimates.measured import Measured
 from plots.render.formats import inline, inline_cell, percent, tenths, whole, whole_interval
 from plots.studies.ppo import amdahl
 from plots.studies.ppo.audit import fitted_share, loss_against_ideal, reported_speedups
@@ -44,7 +45,7 @@ def speedup_limit(timing: Timing, workers: int) -> str:
         if not any("gpu" in run for run in runs):
             causes.append("it learns on a CPU")
         if causes:
-            sentences.append(f"The program in PyTorch and Ray loses speed here because {' and '.join(causes)}.")
+            sentences.append(f"Our reconstruction loses speed here because {' and '.join(causes)}.")
     if timing.regime != "as_is":
         sentences.append("Nearly all of prl's time is the delay added to its steps, which raises its speedups.")
     return " ".join(sentences)
@@ -81,11 +82,18 @@ def convergence_finding(saving: Estimate | None, reported: float, is_stored: boo
     return f"{opening} is {steps} steps, {beside} the reported {whole(reported)}."
 
 
+def relapse_sentence(ends: list[Measured | None], target: float) -> str:
+    """`ends` has each configuration's share of seeds whose final policy reaches the target."""
+    shares = [share for share in ends if share]
+    below = sum(round((1 - share.value) * share.n) for share in shares)
+    return f"Of these {sum(share.n for share in shares)} runs, {below} ended below {target:g}." if shares else ""
+
+
 def convergence_limit(saving: Estimate | None) -> str:
     text = "The result holds for our choice of the settings that the document leaves open."
     if saving := sound(saving):
         steps = inline(whole(saving.value), whole_interval(saving))
-        own = f"The table has the medians of this run's {saving.n} seeds. Their mean saving is {steps} steps"
+        own = f"The mean saving of the table's {saving.n} seeds is {steps} steps"
         if judge_above(saving, 0).kind is Kind.INCONCLUSIVE:
             own += ", which is too uncertain to tell a small saving from none"
         return f"{own}. {text}"
@@ -100,18 +108,20 @@ def communication_finding(times: list[Comparison], as_lists: Estimate | None) ->
         return answer_sentence(text, {"prl's take": both.ours}, lambda time: f"{inline_cell(time, 2)} ms")
     text = (
         f"The PPO document reports {tenths(weights.document)} ms to send the weights and "
-        f"{tenths(trajectories.document)} ms to send the trajectories. Here Ray sends the weights in "
-        f"{inline_cell(weights.design, 2)} ms and the trajectories in {inline_cell(trajectories.design, 2)} ms"
+        f"{tenths(trajectories.document)} ms to send the trajectories. It does not say how it sends either. Here Ray "
+        f"sends the weights to each actor in {inline_cell(weights.design, 2)} ms"
     )
+    if sound(weights.put):
+        text += f", or through its object store in {inline_cell(weights.put, 2)} ms"
+    text += f". It sends the trajectories as stacked arrays in {inline_cell(trajectories.design, 2)} ms"
     if sound(as_lists):
-        text += f", or in {inline_cell(as_lists, 2)} ms if they are lists of small arrays"
-    return f"{text}. As in the document, the weights are serialised and sent for each actor separately."
+        text += f", or as lists of small arrays in {inline_cell(as_lists, 2)} ms"
+    return f"{text}."
 
 
 def communication_limit(documents: Documents, workers: int) -> str:
     taken, ideal, stated = loss_against_ideal(documents, workers)
     return (
-        "The document used other hardware, and does not say how it packs trajectories. By its own figures, "
-        f"communication explains {percent(stated / (taken - ideal))} of the time that {workers} workers lose against "
-        "ideal scaling."
+        f"The document used other hardware, and names no number of workers. If it had {workers}, as we assume, its "
+        f"communication explains {percent(stated / (taken - ideal))} of the time that they lose against ideal scaling."
     )

@@ -48,7 +48,8 @@ def settings_blocks(records: RecordSet) -> list[Block]:
         for key in sorted(ours | best, key=lambda key: (key not in _GIVEN, key))
     )
     columns = ("setting", "document", "d4", "d4-faithful" if records.runs.get("learning.document-n4") else "best case", "tuned")
-    return [Table("settings", "Hyperparameters", columns, rows)] if rows else []
+    title = "Hyperparameters; the column 'd4' has those of the timed runs, whose preset is now d4-faithful"
+    return [Table("settings", title, columns, rows)] if rows else []
 
 
 def calibration_blocks(records: RecordSet) -> list[Block]:

@@ -1,6 +1,6 @@
-"""Compares the PPO document's speedups and communication with prl and with its 'design', its program in PyTorch.
+"""Compares the PPO document's speedups and communication with prl and with the 'design', our reconstruction.
 
-Only the design gets a verdict: its speedups at native cost, with a core for each worker, and its shares of a round.
+Only the design gets a verdict: its speedups and its shares of a round, at native cost with a core for each worker.
 Every page takes those verdicts from here.
 """
 
@@ -17,7 +17,7 @@ from plots.studies.ppo.communication_tables import TOTAL, document_rows, judged_
 from plots.studies.ppo.speed_tables import amdahl_limit, amdahl_remark
 from plots.studies.ppo.subjects import summary_row
 from plots.studies.ppo.timing import Timing, shown_regime
-from plots.verdicts import Kind, Verdict, emulated, judge_figure, not_run
+from plots.verdicts import Kind, Verdict, judge_figure, not_run
 from prl.statistics import Estimate
 
 
@@ -39,7 +39,7 @@ class Comparison:
 
 
 # The records of the first two releases have no runs of the document's design.
-WITHOUT_DESIGN = Verdict(Kind.NOT_COMPARABLE, "the report's own program was not run")
+WITHOUT_DESIGN = Verdict(Kind.NOT_COMPARABLE, "our reconstruction was not run")
 OTHER_ROUND = Verdict(Kind.NOT_COMPARABLE, "the share mostly shows how long a whole round takes on this machine")
 
 
@@ -55,7 +55,7 @@ def out_of_reach(timing: Timing, cell: str, baseline: str, needed: float) -> Ver
     if speedup is None or max(limit, speedup.low) >= needed:
         return None
     limited = (
-        f"Amdahl's law limits the report's program with {timing.workers(cell)} workers to a speedup of {number(limit)}"
+        f"Amdahl's law limits our reconstruction with {timing.workers(cell)} workers to a speedup of {number(limit)}"
     )
     return Verdict(Kind.NOT_COMPARABLE, f"{limited}, and the criterion needs {number(needed, 2)}")
 
@@ -105,12 +105,13 @@ def transfers(experiment: Experiment, documents: Documents, records: RecordSet, 
             verdict = not_run(timing.why_missing(cell))
         elif not as_share:
             verdict = Verdict(Kind.NOT_COMPARABLE, "the document used other hardware")
+        elif timing.regime != "as_is":
+            verdict = Verdict(Kind.NOT_COMPARABLE, "with emulated steps, a share cannot confirm or refute the reported one")
         else:
             verdict = judge_figure(design, share, tolerance, higher_is_better=False)
             in_reported_round = judge_figure(spent, milliseconds, tolerance, higher_is_better=False)
             if verdict.kind in (Kind.EXCEEDED, Kind.NOT_REACHED) and in_reported_round.kind is not verdict.kind:
                 verdict = OTHER_ROUND
-            verdict = verdict if timing.regime == "as_is" else emulated(verdict)
         reported = ("D4.communication", name, workers, timing.regime, figure)
         found.append(Comparison(*reported, design, ours, link, verdict, put, cell))
     return found
@@ -150,7 +151,7 @@ def judged_figures(experiment: Experiment, documents: Documents, records: Record
         ("share of the round", transfers(experiment, documents, records, as_share=True), percent, 3, share_cells),
     ):
         for figure in figures:
-            name = f"{what}, the document's design, {figure.label}, W = {figure.workers}"
+            name = f"{what}, our reconstruction, {figure.label}, W = {figure.workers}"
             reported, regime = show(figure.document, digits), REGIME_NAMES[figure.regime]
             rows.append(summary_row(figure.table, name, reported, cells(figure.design), figure.verdict, regime))
     return rows

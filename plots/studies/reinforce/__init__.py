@@ -22,7 +22,7 @@ def result_blocks(experiment: Experiment, documents: Documents, records: RecordS
         return []
     (survey,) = document_tables({experiment.id: experiment}, documents, records)
     return [
-        Answer((survey.answer, returns_sentence(experiment, documents, records))),
+        Answer((survey.answer, f"{returns_sentence(experiment, documents, records)} {survey.limit}".strip())),
         *reinforce_tables(experiment, documents, records),
         program_table(experiment, documents, records),
         *filter(None, [curve_figure(documents, records), pool_figure(experiment, documents, records)]),

@@ -88,7 +88,7 @@ def _half(
         if where != REGIME_NAMES["as_is"] and not emulation_decides:
             evidence += _beside(of_program)
         elif verdict.kind is not Kind.NOT_RUN:
-            return verdict, f"{where}, the document's program", [*of_program, *_beside(evidence)]
+            return verdict, f"{where}, the repaired listing", [*of_program, *_beside(evidence)]
     where, verdict = decide(verdicts, verdicts)
     return verdict, where, evidence
 

@@ -1,4 +1,4 @@
-"""The techniques survey's own REINFORCE program on multiprocessing.Pool, measured here."""
+"""Our repair of the techniques survey's REINFORCE listing, on multiprocessing.Pool."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def judge_pool(
     """The deciding verdict on the speedup of four processes, its regime, and the speedups in both regimes."""
     native, blocking = (_subject("", cell).speedup(records) for cell in ("pool-4", "wait-pool-4"))
     of_blocking = judge(blocking) if blocking else not_run(Reinforce(records).why_missing("program-wait-pool-4"))
-    what = "the document's program: speedup of 4 processes that sample"
+    what = "the repaired listing: speedup of 4 processes that sample"
     evidence = [
         evidence_of(REGIME_NAMES["as_is"], what, native, _native_verdict(documents, records, judge)),
         evidence_of(REGIME_NAMES["wait"], what, blocking, of_blocking),
@@ -70,10 +70,10 @@ def program_table(experiment: Experiment, documents: Documents, records: RecordS
         _subject("serial", "wait-serial"),
         _subject("pool", "wait-pool-4", not_judged("emulated")),
     ]
-    return subject_table("D0.program", "The survey's own program; a round is an epoch", records, subjects)
+    return subject_table("D0.program", "The survey's listing, repaired; a round is an epoch", records, subjects)
 
 
 def program_figure(experiment: Experiment, documents: Documents, records: RecordSet) -> Row:
     speedup, theirs = _subject("", "pool-4").speedup(records), number(_their_speedup(experiment, documents))
-    verdict, what = _verdict(experiment, documents, records), "speedup, the document's design, pool, W = 4"
+    verdict, what = _verdict(experiment, documents, records), "speedup, the repaired listing, pool, W = 4"
     return summary_row(experiment.id, what, theirs, estimate_cells(speedup), verdict, REGIME_NAMES["as_is"])

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from plots.records import RecordSet
@@ -10,9 +12,10 @@ from plots.studies.reinforce.runs import Reinforce
 from plots.studies.reinforce.tables import return_rows, trainings
 from plots.tables.document_table import Answered, Cells, answer_sentence, document_table, verdict_cells
 from plots.verdicts import Kind
+from plots.verdicts.rules import initial_weights_note
 
-_TITLE = "REINFORCE on CartPole-v1; prl's times are projected with emulated steps, and only the return is judged"
-_CAPPED = "the return of prl is higher than reported, but matches it if episodes end after 200 steps"
+_TITLE = "REINFORCE on CartPole-v1, mean return of the last epoch; both rows of prl show the same serial runs"
+_CAPPED = "the return of prl is higher than reported, but within 10 % of it if episodes end after 200 steps"
 
 
 def returns_sentence(experiment: Experiment, documents: Documents, records: RecordSet) -> str:
@@ -50,7 +53,10 @@ def document_tables(experiments: dict[str, Experiment], documents: Documents, re
         is_capped = returned.verdict.kind is Kind.EXCEEDED and returned.verdict.reason
         rows.append(cells | verdict_cells(returned.verdict, _CAPPED if is_capped else ""))
         figures["REINFORCE return", row["configuration"]] = returned.verdict
-    gains = {"its own program reaches": reinforce.estimates.of("reinforce.speedup", "program-wait-pool-4")}
+    curves = reinforce.seeds(experiment.parameters["curve"])
+    gains = {"its repaired listing reaches": reinforce.estimates.of("reinforce.speedup", "program-wait-pool-4")}
     text = f"The techniques survey gives a speedup of {number(theirs[-1]['speedup'])} with 4 processes"
     answer = answer_sentence(f"{text}; here, with emulated steps,", gains)
-    return [Answered("REINFORCE", answer, document_table("reinforce", _TITLE, rows), figures)]
+    answered = Answered("REINFORCE", answer, document_table("reinforce", _TITLE, rows), figures)
+    # The minutes are calibrated to the reported ones, and the speedup comes from steps that sleep.
+    return [replace(answered, omits=("minutes,", "speedup,"), limit=initial_weights_note(curves))]

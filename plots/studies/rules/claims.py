@@ -11,7 +11,7 @@ from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from plots.verdicts.evidence import Judged, conclude, evidence_of, no_evidence
 from plots.records import RecordSet
-from plots.verdicts.rules import BESIDE, UNPAIRED, Rules, beside, held_rows, judged_share, mean_over_run
+from plots.verdicts.rules import BESIDE, UNPAIRED, Rules, beside, held_rows, initial_weights_note, judged_share, mean_over_run
 from plots.verdicts import all_of, judge_above, not_judged, not_run
 from prl.statistics import Estimate, bootstrap, mean
 
@@ -93,8 +93,7 @@ def judge_d1_c4(experiment: Experiment, documents: Documents, rules: Rules) -> J
         if rules.runs(cell):
             evidence.append(beside(rules.held_evidence(row["label"], cell, parameters)))
     claim = conclude(experiment, documents, decided, evidence)
-    note = "As printed, the agents never receive new weights, so their episodes cannot improve."
-    return replace(claim, note=note) if rules.runs("d1-printed") else claim
+    return replace(claim, note=initial_weights_note(rules.seeds(parameters["decides"])))
 
 
 _JUDGES = {

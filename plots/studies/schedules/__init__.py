@@ -1,4 +1,4 @@
-"""Schedules: what a pipeline saves (D0.c5), who waits for a slow worker (D2.c4, D3.c6), nobody (D4.f1), and work taken from
+"""Schedules: what a pipeline saves (D0.c5), who waits for a slow worker (D3.c6), nobody (D4.f1), and work taken from
 one (D4.f3)."""
 
 from __future__ import annotations
@@ -125,16 +125,14 @@ def _slowed(rules: Rules, where: str, what: str, cells: dict[str, Any], judge: C
 
 
 def judge_held_back(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
-    parameters = experiment.parameters
-    where, what = experiment.decides, "steps/s relative to no slow worker"
-    slowed = _slowed(rules, where, what, parameters, partial(judge_below, line=parameters["line"]))
-    if not slowed.n:
-        return conclude(experiment, documents, slowed.verdict, [slowed])
-    lags = rules.staleness(parameters["slow"])
-    newest = Verdict(Kind.CONFIRMED if lags.largest == 0 else Kind.REFUTED)
-    evidence = [slowed, Evidence(where, "largest lag of what was learned from", whole(lags.largest), NOTHING, slowed.n, newest)]
-    evidence += [_slowed(rules, entry["label"], what, entry, BESIDE) for entry in parameters["beside"]]
-    return conclude(experiment, documents, by_parts([slowed.verdict, newest]), evidence)
+    """Synchronous updates use global information if nothing that they learn from has a policy lag."""
+    cell, what = experiment.parameters["cell"], "largest lag of what was learned from"
+    if why := rules.why_not([cell]):
+        return conclude(experiment, documents, why, [no_evidence("synchronous", what, why)])
+    lag = rules.staleness(cell).largest
+    newest = Verdict(Kind.CONFIRMED if lag == 0 else Kind.REFUTED)
+    row = Evidence("synchronous", what, whole(lag), NOTHING, len(rules.runs(cell)), newest)
+    return conclude(experiment, documents, newest, [row])
 
 
 def judge_slowest(experiment: Experiment, documents: Documents, rules: Rules) -> Judged:
@@ -161,6 +159,8 @@ def judge_slowest(experiment: Experiment, documents: Documents, rules: Rules) ->
         effects.append(effect)
         evidence.append(evidence_of(cells["label"], what, cost, effect))
     verdicts.append((any_of if parameters["either_direction"] else all_of)(effects))
+    what = "steps/s with a worker 4 times slower, relative to none"
+    evidence += [_slowed(rules, entry["label"], what, entry, BESIDE) for entry in parameters["beside"]]
     return conclude(experiment, documents, by_parts(verdicts), evidence)
 
 

@@ -102,7 +102,7 @@ def judge_d0_c3(experiment: Experiment, documents: Documents, tabular: Tabular) 
     combine = by_parts if large_gain and same.kind is Kind.CONFIRMED else all_of
     claim = replace(speed, verdict=combine([same, speed.verdict]), evidence=(bits, *speed.evidence))
     if claim.verdict.kind is Kind.MIXED:
-        return replace(claim, note=f"Partitioning is exact, but two threads are less than {large_gain:g} times as fast here.")
+        return replace(claim, note="The speed is refuted, and only the equality with the serial table is confirmed.")
     return claim
 
 
@@ -131,7 +131,7 @@ def judge_d1_c3(experiment: Experiment, documents: Documents, tabular: Tabular) 
         single = f"agents-{cost}-1"
         for agents in parameters["agents"]:
             cell = f"agents-{cost}-{agents}"
-            decides = agents == parameters["waiting_decides"] if cost == "wait" else agents <= tabular.usable_cores
+            decides = agents == parameters["waiting_decides"] if cost == "wait" else agents <= max(2, tabular.usable_cores)
             why = tabular.why_not([cell, single])
             what = f"seconds of 1 agent / of {agents}"
             ratio = tabular.estimates.of("tabular.speedup_to_target", cell, single)

@@ -9,7 +9,7 @@ from functools import partial
 
 from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
-from experiments.criteria.kinds import SECONDS, SECONDS_TO_TARGET, STEPS_TO_TARGET, STEP_SHARE, SUCCESS, measures
+from experiments.criteria.kinds import SECONDS, SECONDS_TO_TARGET, STEPS_TO_TARGET, STEP_SHARE, SUCCESS, QuantityKind, measures
 from experiments.planning.study import Study
 from experiments.planning.table import Values
 from plots.estimates.estimates import Estimates
@@ -61,6 +61,11 @@ def seconds_to_all(record: Record) -> float:
 @measures(SUCCESS)
 def reaches_target(record: Record) -> float:
     return float(math.isfinite(steps_to_target(record)))
+
+
+@measures(QuantityKind("share", "seed", more_is_better=True))
+def share_at_target(record: Record) -> float:
+    return sum(model["reached"] is not None for model in record["models"]) / len(record["models"])
 
 
 def search_rows(rules: Rules, parameters: Values) -> Iterator[Values]:
@@ -147,7 +152,8 @@ def judge_hybrid(experiment: Experiment, documents: Documents, rules: Rules) -> 
     p, verdicts, evidence = experiment.parameters, [], []
     for regime in _REGIMES:
         single, hybrid = p[regime]["single"], p[regime]["hybrid"]
-        what, ratio = "steps/s of the best hybrid / the best single kind", None
+        way = "the best hybrid" if regime == "wait" else "divided sampling and learning"
+        what, ratio = f"steps/s of {way} / the best single kind", None
         if not rules.why_not(single + hybrid) and (best := _best_hybrid(rules, regime, single + hybrid)):
             ratio = best.speedup
             what += f"; {_label(p, ratio.subject)} / {_label(p, ratio.baseline)}"

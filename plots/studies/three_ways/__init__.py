@@ -49,7 +49,7 @@ def judge_spread(experiment: Experiment, documents: Documents, rules: Rules) -> 
     claim = conclude(experiment, documents, verdict, evidence)
     if verdict.kind is Kind.NOT_RUN:
         return claim
-    return replace(claim, note="All-reduce between threads stands in for the parameter server.")
+    return replace(claim, note="All-reduce between threads computes the update of the parameter server.")
 
 
 def special_blocks(study: Study, documents: Documents, records: RecordSet) -> list[Block | None]:

@@ -1,0 +1,65 @@
+"""The first page's section on the documents' claims, with a table for each group of them."""
+
+from __future__ import annotations
+
+from plots.pages.trust import other_verdicts
+from plots.pages.verdict_table import claim_sentence, reason_cell, verdict_cell
+from plots.render.blocks import Block, Bullets, Heading, Paragraph, Row, Table
+from plots.render.formats import NOTHING
+from plots.render.text import Link
+from plots.verdicts import Kind, Verdict
+from plots.verdicts.amendments import Amendments
+from plots.verdicts.evidence import Judged
+from plots.verdicts.groups import ClaimGroup, group_of
+from plots.verdicts.material import Material
+
+_TABLES = {
+    ClaimGroup.TESTED: ("Tested here", "verdict", "deciding measurement"),
+    ClaimGroup.DESCRIPTION: ("Descriptions of a method", "command", "whether it learns"),
+    ClaimGroup.NOT_TESTABLE: ("Not testable on this machine", "reason", "measured in its place"),
+}
+_LEGEND = (
+    "A speedup from steps that sleep decides no claim. An 'emulated' verdict rests on an emulated slow link or slow "
+    "worker, and another run may change a 'close' one. The mark ‡ says that we changed the criterion after seeing "
+    "data, and ¶ that another CPU gave another verdict."
+)
+
+
+def claim_links(material: Material, amendments: Amendments | None) -> dict[str, Link]:
+    """Each claim's summary, linked to its evidence. Without `amendments`, the marks ‡ and ¶ are omitted."""
+    varying = other_verdicts(material)
+    links = {}
+    for claim in material.claims:
+        experiment = material.experiments[claim.id]
+        text = f"{claim.id} {experiment.summary or claim.text}"
+        if amendments is not None and group_of(claim, experiment) is ClaimGroup.TESTED:
+            amended = any(entry.changes_verdict or not entry.general for entry in amendments.get(claim.id, []))
+            text += "‡" * amended + "¶" * (claim.id in varying)
+        links[claim.id] = Link(text, f"studies/{material.study_of(claim.id).name}", claim.id)
+    return links
+
+
+def _cells(material: Material, claim: Judged, group: ClaimGroup) -> tuple[str | Verdict, str]:
+    """The two cells that follow the claim in its group's table."""
+    measured = claim_sentence(material, claim)
+    if group is ClaimGroup.TESTED:
+        return verdict_cell(claim.verdict), measured
+    if group is ClaimGroup.DESCRIPTION:
+        return f"`{material.experiments[claim.id].parameters['command']}`", measured
+    reason = "This run did not measure it." if claim.verdict.kind is Kind.NOT_RUN else reason_cell(claim)
+    return reason, measured.removesuffix(reason_cell(claim)).strip() or NOTHING
+
+
+def claim_blocks(material: Material, amendments: Amendments) -> list[Block]:
+    links = claim_links(material, amendments)
+    grouped: dict[ClaimGroup, list[Judged]] = {group: [] for group in ClaimGroup}
+    for claim in material.claims:
+        grouped[group_of(claim, material.experiments[claim.id])].append(claim)
+    names = ", ".join(f"{name} ({document})" for document, name in sorted(material.documents.names.items()))
+    blocks: list[Block] = [Heading(2, "Claims"), Paragraph(f"The documents are: {names}. {_LEGEND}")]
+    blocks.append(Paragraph(Link("The page of amendments has the earlier criteria and the other CPUs.", "amendments")))
+    for group, (title, *columns) in _TABLES.items():
+        if rows := tuple(Row((links[claim.id], *_cells(material, claim, group))) for claim in grouped[group]):
+            blocks.append(Table(f"claims_{group.name.lower()}", title, ("claim", *columns), rows))
+    blocks.append(Paragraph("The PPO document also proposes future work, of which it claims nothing:"))
+    return [*blocks, Bullets(tuple(links[claim.id] for claim in grouped[ClaimGroup.PROPOSAL]))]
