@@ -1,4 +1,4 @@
-"""Measures prl's columns of the PPO document's three tables, and prints them beside the reported figures.
+"""Measures prl's columns of three of the PPO document's tables, and prints them beside the reported figures.
 
     python examples/three_tables.py                      # trains with build/prl, in under five minutes
     python examples/three_tables.py --read FOLDER        # only reads records, such as results/default/records
@@ -135,7 +135,7 @@ def print_speedups(folder: Path) -> None:
 
 
 def print_convergence(folder: Path) -> None:
-    print(f"\nConvergence: the steps until the return stays above {TARGET_RETURN}, and the final return")
+    print(f"\nConvergence: the steps until {EVALUATIONS_IN_A_ROW} evaluations in a row reach {TARGET_RETURN}")
     print_row("", "", "steps,", "steps,", "seeds that", "return,", "return,")
     print_row("", "workers", "reported", "prl", "got there", "reported", "prl")
     for name, (label, workers, reported_steps, reported_return) in REPORTED_CONVERGENCE.items():

@@ -41,9 +41,12 @@ _TRANSFERS = {
 }
 _TITLES = {
     "speedup": "Speedup of PPO over one process",
-    "convergence": "Convergence: steps until five evaluations in a row reach a return of -200",
-    "communication": "Communication: milliseconds in each training iteration, with 8 workers",
+    "convergence": "Convergence: steps to a return of -200",
+    "communication": "Communication: milliseconds in each training iteration, with 8 workers assumed",
 }
+_ESTIMATORS = (
+    "prl has the median steps until five evaluations in a row reach it, and the interquartile mean of the final returns"
+)
 _ROWS_ONLY_IN_THE_REPORT = {"speedup": "single-process PPO", "communication": "together"}
 _SHORT_HEADINGS = {"serial seconds": "serial, s", "time spent collecting": "collecting and evaluating"}
 _SOURCE_LINK = re.compile(r"^\| \[([\w-]+)\]\(\.\./(\S+)\)", re.MULTILINE)
@@ -129,14 +132,16 @@ def seeds_table(stored: Path) -> Table:
     declared = built_in_table(SEEDS_STUDY, f"{SEEDS_STUDY}.steps")
     table = _without_intervals(filled_table(declared, load_records(stored / "records")))
     columns = ("environments", "reported", "prl, mean", "prl, median", "seeds that got there")
-    return replace(table, title=_TITLES["convergence"], columns=columns)
+    return replace(table, title=f"{_TITLES['convergence']}, held for five evaluations in a row", columns=columns)
 
 
 def document_table(table: Table) -> Table:
     """A source document's table, whose title says what was measured and whose headings say by whom."""
     short = _without_intervals(table.without(*_ONLY_IN_THE_REPORT))
-    if table.id not in _TITLES or table.id == "convergence":
+    if table.id not in _TITLES:
         return short
+    if table.id == "convergence":
+        return replace(short, title=f"{_TITLES[table.id]}. {_ESTIMATORS}")
     omitted = _ROWS_ONLY_IN_THE_REPORT.get(table.id)
     rows = [row for row in short.rows if row.cells[0] != omitted]
     if table.id == "communication":

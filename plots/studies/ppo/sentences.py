@@ -76,9 +76,9 @@ def convergence_finding(saving: Estimate | None, reported: float, is_stored: boo
     beside = _BESIDE_REPORTED.get(judge_above(saving, reported).kind, "which does not rule out")
     steps = inline(whole(saving.value), whole_interval(saving))
     seeds = f"the {saving.n} seeds of the stored study `ppo_seeds`" if is_stored else f"{saving.n} seeds"
-    opening = f"Over {seeds}, the mean saving with four workers"
+    opening = f"Over {seeds}, the mean saving with four environments"
     if judge_above(saving, 0).kind is Kind.INCONCLUSIVE:
-        opening = f"Over {seeds}, four workers saved no measurable number of steps: the mean saving"
+        opening = f"Over {seeds}, four environments saved no measurable number of steps: the mean saving"
     return f"{opening} is {steps} steps, {beside} the reported {whole(reported)}."
 
 
