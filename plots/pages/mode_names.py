@@ -16,12 +16,24 @@ _RENAMINGS = (
     (rf"\brollout {_PLACE}", r"\1"),
     (rf"^all-reduce between {_PLACE}$", r"all-reduce \1"),
     (rf"^(\d+ )?{_PLACE}, (all-reduce|pipelined|asynchronous)\b", r"\1\3 \2"),
+    # These labels suggest a document's method or program, so the pages say what runs.
+    (r"the document's design", "our reconstruction"),
+    (r"^distributed sampling$", "asynchronous actors and one learner (IMPALA)"),
+    (r"hybrid(: one model after another)", r"data\1"),
+    (r"parameter server(, \d workers)", r"server (--agreement all-reduce)\1"),
+    (r"own networks(, \d workers)", r"own networks (--agreement server)\1"),
+)
+# Only these tables set a server beside the architectures survey's, which all-reduce computes.
+_TABLES_OF_GOSSIP = ("gossip.", "D3.gossip", "D3.c2")
+_SERVERS = (
+    (r"^parameter server\b", "averaging server (--agreement server)"),
+    (r"^all-reduce of gradients$", "summed gradients (--agreement all-reduce)"),
 )
 
 
-def with_usual_names(label: str) -> str:
+def with_usual_names(label: str, table: str = "") -> str:
     usual = label
-    for pattern, name in _RENAMINGS:
+    for pattern, name in _SERVERS if table.startswith(_TABLES_OF_GOSSIP) else _RENAMINGS:
         usual = re.sub(pattern, name, usual)
     # A link is a string too, and re.sub() may drop its target.
     return label if usual == label else usual
@@ -34,6 +46,6 @@ def with_renamed_rows(block: Block) -> Block:
         return block
     rows = []
     for row in block.rows:
-        cells = tuple(with_usual_names(cell) if isinstance(cell, str) else cell for cell in row.cells)
+        cells = tuple(with_usual_names(cell, block.id) if isinstance(cell, str) else cell for cell in row.cells)
         rows.append(replace(row, cells=cells))
     return replace(block, rows=tuple(rows))

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 
 from plots.estimates.measured import Measured
 from plots.pages import settings
+from plots.pages.mode_names import with_renamed_rows
 from plots.pages.stale import stale_blocks
 from plots.pages.verdict_table import with_reason_column
 from plots.records import RecordSet
@@ -78,6 +80,7 @@ def closing_blocks(material: Material) -> list[Block]:
 
 def run_page(material: Material) -> list[Block]:
     documents = material.documents
+    summary = summary_table(material.experiments, documents, material.records)
     return [
         Heading(1, "All figures, machine and files"),
         Bullets((Link("Back to the overview", "report"),)),
@@ -93,7 +96,7 @@ def run_page(material: Material) -> list[Block]:
             "They depend on the machine. Rows with more busy workers than cores are oversubscribed and get no "
             "verdict on speed."
         ),
-        with_reason_column(summary_table(material.experiments, documents, material.records)),
+        with_reason_column(replace(with_renamed_rows(summary), data=summary)),
         *failed_check_blocks(material.estimates),
         *(block for hook in material.hooks("run_section") for block in hook(material.records)),
         *closing_blocks(material),

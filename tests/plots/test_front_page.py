@@ -7,13 +7,11 @@ from matplotlib.figure import Figure
 from program import ROOT
 
 from plots import report
-from plots.pages import front_page, overview, quick
+from plots.pages import front_page, quick
 from plots.pages.grid import grid_of
 from plots.pages.grid_summary import largest_transfer_sentence
 from plots.pages.standard import stopwatch
 from plots.records import load_records
-from plots.render.blocks import Row, Table
-from plots.render.text import Link
 
 
 @pytest.fixture(scope="module")
@@ -60,12 +58,6 @@ def test_noise_fails_no_check_of_the_quick_run_and_an_impossible_speedup_does(ro
     estimates = replace(material, records=replace(material.records, runs=runs)).estimates
     assert {estimate.subject for estimate in estimates if estimate.faults} == ({planted} if fails else set())
     assert (f"grid_cheetah-{row}" in str(quick.failed_check_blocks(estimates))) == fails
-
-
-@pytest.mark.parametrize("claim", ["a claim†", "a claim†‡"])
-def test_the_legend_explains_the_mark_of_an_untested_claim_only_if_one_has_it(claim):
-    legend, _ = overview._with_legend([Table("claims", "", ("claim",), (Row((Link(claim, "page"),)),))])
-    assert ("‡" in legend.text) == ("‡" in claim)
 
 
 def test_a_run_without_the_headline_gives_no_excerpt():

@@ -19,15 +19,16 @@ from traced_intervals import formatted_intervals, untraced
 
 from experiments.check_report import missing
 from experiments.planning.runs import Stage
-from experiments.planning.study import EARLIER_FOLDER, load_studies
+from experiments.planning.study import EARLIER_FOLDER, load_studies, study_named
 from experiments.planning.task import Task
 from plots import difference
-from plots.pages.answers import decidable_claims, stated_claims, tally_text
-from plots.pages.claim_sentences import measurement_sentence
+from plots.pages.answers import decidable_claims, stated_claims
+from plots.pages.claim_sentences import FINDINGS, INSTEAD, measurement_sentence
 from plots.pages.front_page import timed_table
 from plots.pages.grid import grid_of
 from plots.pages.grid_answer import _rankings
 from plots.pages.headline import THREE_TABLES, answered_tables, headline_tables
+from plots.pages.outline import filled
 from plots.pages.overview import stored_study_blocks
 from plots.pages.recommendation import recommendation
 from plots.pages.stopwatch import timed_trainings
@@ -44,7 +45,7 @@ from plots.verdicts import Kind, not_run
 from plots.verdicts.amendments import amendments_of
 from plots.verdicts.export import verdict_data
 from plots.verdicts.material import gather, judge_study
-from plots.verdicts.rules import Rules
+from plots.verdicts.rules import Rules, initial_weights_note
 
 RELEASED = ROOT / "tests/released/f21396c9/records"
 
@@ -119,12 +120,12 @@ def test_the_table_of_sleeping_steps_also_gives_the_speedup_with_real_ones(refer
         assert inline_cell(speedups[name]) in answered_tables(reference)[0].limit
 
 
-def test_the_readmes_titles_say_that_steps_sleep_and_its_last_row_has_the_real_ones(reference):
+def test_the_readmes_titles_say_that_steps_sleep_and_its_first_row_has_the_real_ones(reference):
     speedup, convergence, _, communication, _ = (timed_table(table, reference) for table in answered_tables(reference))
     assert ["sleep" in table.title for table in (speedup, convergence, communication)] == [True, False, True]
     (native,) = (one for one in reference.estimates if one.id == "ppo.speedup:as_is.mpi-2/as_is.serial")
-    last_row = dict(zip(speedup.columns, speedup.rows[-1].cells, strict=True))
-    assert float(last_row["prl"]) == pytest.approx(native.value, abs=0.005)
+    first_row = dict(zip(speedup.columns, speedup.rows[0].cells, strict=True))
+    assert float(first_row["prl"]) == pytest.approx(native.value, abs=0.005)
 
 
 def test_the_saving_of_steps_pairs_the_runs_of_each_seed(reference):
@@ -167,7 +168,7 @@ def test_the_answers_on_the_page_and_in_the_terminal_quote_their_tables(referenc
     assert all(most_workers[f"speedup, {side}"] in speedup for side in ("reported", "PyTorch", "prl"))
     assert all(f" {row['ms, Ray']} [" in communication for row in rows_in(redrawn, "communication")[:2])
     printed = " ".join((redrawn / "printed.txt").read_text().split())
-    for answer in (speedup, convergence, communication, tally_text(reference)):
+    for answer in (speedup, convergence, communication):
         assert plain(answer) in printed and answer in (redrawn / "report.md").read_text()
 
 
@@ -182,9 +183,40 @@ def test_the_reason_of_a_measured_verdict_has_a_figure_of_its_evidence(reference
 
 def test_a_reason_gives_every_part_of_the_claim_on_stragglers_on_both_pages(reference, redrawn):
     (claim,) = (claim for claim in reference.claims if claim.id == "D3.c6")
+    slowed, _, *convergence = (row for row in claim.evidence if row.verdict.kind is not Kind.NOT_JUDGED and row.n)
     for page in ("report.md", "studies/schedules.md"):
         (line,) = (line for line in (redrawn / page).read_text().splitlines() if line.startswith("| [D3.c6 "))
-        assert all(row.measured in line for row in claim.evidence if row.verdict.kind is claim.verdict.kind)
+        assert all(row.measured in line for row in (slowed, *convergence))
+
+
+def test_the_page_lists_each_claim_once_in_the_group_that_its_data_names(redrawn):
+    claims = json.loads((redrawn / "verdicts.json").read_text())["claims"]
+    for group in ("tested", "description", "not testable"):
+        listed = [row["claim"].split()[0] for row in rows_in(redrawn, f"claims_{group.replace(' ', '_')}")]
+        assert listed and listed == [claim["id"] for claim in claims if claim["group"] == group]
+    has_verdict = {claim["id"] for claim in claims if claim["verdict"] in ("confirmed", "refuted", "mixed", "inconclusive")}
+    assert has_verdict == {claim["id"] for claim in claims if claim["group"] == "tested"}
+
+
+def test_no_row_with_steps_that_sleep_decides_a_claim(reference):
+    sleeping = [row for claim in reference.claims for row in claim.evidence if re.match("blocking|waiting", row.where)]
+    assert sleeping and {row.verdict.kind for row in sleeping} <= {Kind.NOT_JUDGED, Kind.NOT_RUN}
+
+
+def test_every_claim_names_its_section_and_its_sentence_finds_its_estimates(reference):
+    assert all(claim["section"] for claim in reference.documents.claims.values())
+    for name, templates in (FINDINGS | INSTEAD).items():
+        assert filled(templates, "", reference.estimates), name
+
+
+@pytest.mark.parametrize(("study", "cell"), [("reinforce", "learning-n16"), ("rules", "d1-printed")])
+def test_the_listings_start_from_pytorchs_weights_and_records_that_do_not_say_so(reference, study, cell):
+    (planned,) = (one for one in study_named(study).cells if one.name == f"{study}.{cell}")
+    assert dict(planned.options)["uniform-initialisation"] == "true"
+    record = Rules(reference.records, study).seeds(cell)[0]
+    for is_uniform in (False, True):
+        used = record["configuration"]["hyperparameters"] | {"uniform_initialisation": is_uniform}
+        assert bool(initial_weights_note([record | {"configuration": {"hyperparameters": used}}])) != is_uniform
 
 
 def test_every_measurement_that_can_decide_a_claim_has_a_sentence(reference):

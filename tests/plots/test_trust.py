@@ -1,4 +1,4 @@
-"""The claims' page says which verdicts an earlier criterion or another CPU did not give."""
+"""The page of amendments says which verdicts an earlier criterion or another CPU did not give."""
 
 import csv
 import re
@@ -37,11 +37,12 @@ def store(material, cpu, tmp_path, monkeypatch):
 
 def test_a_confirmation_is_named_if_an_earlier_criterion_fails_it_today_or_failed_it_then(reference, monkeypatch):
     monkeypatch.setattr(trust, "other_verdicts", lambda _: {})
-    run = with_verdicts(reference, dict.fromkeys(("D0.c4", "D1.c5", "D3.c4", "D3.c7"), Kind.CONFIRMED))
+    monkeypatch.setattr("plots.verdicts.material.tested_claims", lambda experiments, *_, **__: set(experiments))
+    run = with_verdicts(reference, dict.fromkeys(("D0.c4", "D1.c5", "D3.c6", "D4.c5"), Kind.CONFIRMED))
     changing = Amendment("", "", "", "", "", changes_verdict=True, general=False)
     amendments = {"D0.c4": [changing], "D1.c1": [changing], "D1.c5": [replace(changing, changes_verdict=False)]}
     page = render_markdown(block for block in trust.trust_blocks(run, amendments) if not isinstance(block, FilesOnly))
-    assert re.findall(r"D\d\.c\d", page) == ["D0.c4", "D3.c4", "D3.c7", "D3.c7"]
+    assert re.findall(r"D\d\.c\d", page) == ["D0.c4", "D3.c6", "D4.c5", "D4.c5"]
 
 
 def test_a_verdict_that_differs_on_another_cpu_is_marked_and_has_both_figures(reference, tmp_path, monkeypatch):

@@ -45,7 +45,7 @@ def speedup_limit(timing: Timing, workers: int) -> str:
         if not any("gpu" in run for run in runs):
             causes.append("it learns on a CPU")
         if causes:
-            sentences.append(f"Our reconstruction loses speed here because {' and '.join(causes)}.")
+            sentences.append(f"In the table, our reconstruction loses speed because {' and '.join(causes)}.")
     if timing.regime != "as_is":
         sentences.append("Nearly all of prl's time is the delay added to its steps, which raises its speedups.")
     return " ".join(sentences)

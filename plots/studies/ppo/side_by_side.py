@@ -151,7 +151,7 @@ def judged_figures(experiment: Experiment, documents: Documents, records: Record
         ("share of the round", transfers(experiment, documents, records, as_share=True), percent, 3, share_cells),
     ):
         for figure in figures:
-            name = f"{what}, our reconstruction, {figure.label}, W = {figure.workers}"
+            name = f"{what}, the document's design, {figure.label}, W = {figure.workers}"
             reported, regime = show(figure.document, digits), REGIME_NAMES[figure.regime]
             rows.append(summary_row(figure.table, name, reported, cells(figure.design), figure.verdict, regime))
     return rows

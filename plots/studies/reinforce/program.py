@@ -75,5 +75,5 @@ def program_table(experiment: Experiment, documents: Documents, records: RecordS
 
 def program_figure(experiment: Experiment, documents: Documents, records: RecordSet) -> Row:
     speedup, theirs = _subject("", "pool-4").speedup(records), number(_their_speedup(experiment, documents))
-    verdict, what = _verdict(experiment, documents, records), "speedup, the repaired listing, pool, W = 4"
+    verdict, what = _verdict(experiment, documents, records), "speedup, the document's design, pool, W = 4"
     return summary_row(experiment.id, what, theirs, estimate_cells(speedup), verdict, REGIME_NAMES["as_is"])

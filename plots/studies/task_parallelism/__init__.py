@@ -16,6 +16,7 @@ from plots.estimates.estimates import Estimates
 from plots.estimates.fastest import Fastest, fastest
 from plots.estimates.measured import Measured
 from plots.figures.interval_figure import interval_figure
+from plots.pages.mode_names import with_usual_names
 from plots.records import Record, RecordSet
 from plots.render.blocks import Figure
 from plots.render.formats import number, whole
@@ -113,7 +114,7 @@ def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:
     speedups = []
     for row in way_rows(rules, experiment.parameters):
         if speedup := rules.estimates.of("task_parallelism.speedup", row["cell"]):
-            speedups.append((f"{row['regime']} steps; {row['label']}", speedup))
+            speedups.append((f"{row['regime']} steps; {with_usual_names(row['label'])}", speedup))
     quantity = "speedup over training four models serially\n(emulated steps, 95 % intervals)"
     for figure in interval_figure("task-parallelism-ways", quantity, speedups, mark=1):
         return replace(figure, caption="Each kind of step has its own serial baseline.", description="Speedups.")

@@ -7,6 +7,7 @@ import textwrap
 import numpy as np
 
 from experiments.criteria.definitions import Experiment
+from plots.pages.mode_names import with_usual_names
 from plots.records import Record
 from plots.render.blocks import Figure
 from plots.figures.curves import Line, Panel, lines_figure
@@ -33,7 +34,7 @@ def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:
             lines.append(Line("one seed", _TRANSLUCENT, list(returns), list(returns.values())))
             if (first := rules.seconds_to(run, threshold)) in returns:
                 passages.append(Line("it first holds the target", SALMON, first, returns[first], "o"))
-        title = textwrap.fill(way["label"], 28)
+        title = textwrap.fill(with_usual_names(way["label"]), 28)
         panels.append(Panel(lines + passages, threshold, title=title, xlim=(0, longest), **settings))
     title = "Single seeds with emulated steps, without intervals"
     caption = "V-trace on CartPole-v1 with two workers and emulated blocking steps. "
@@ -57,6 +58,7 @@ def spread_figure(experiment: Experiment, rules: Rules) -> Figure | None:
             return None
         parts = {label: [_microseconds(rules.seeds(cell), phase) for cell in cells] for label, phase in phases.items()}
         cost = "emulated blocking steps" if setting["winner"].startswith("samples-") else "native cost"
-        panels[f"{setting['label']} ({cost})"] = [experiment.parameters["labels"][cell] for cell in cells], parts
+        labels = [with_usual_names(experiment.parameters["labels"][cell]) for cell in cells]
+        panels[f"{setting['label']} ({cost})"] = labels, parts
     caption = "The mean time of an environment step by phase, for each parallel mode. A shorter bar is faster."
     return bars_figure("three-ways-spread", panels, "mean microseconds per step", caption, "Phases by parallel mode.")

@@ -203,4 +203,6 @@ def test_one_remedy_confirms_a_claim_and_only_both_refute_it(first: float, async
     launches["hosts.exchanges-1g-0"] = {"exchanges": [{"form": form, "workers": 2, "seconds": [time] * 4} for form, time in forms.items()]}
     runs = {cell: dict.fromkeys(range(1, 7), launch) for cell, launch in launches.items()}
     claims = section_of(STUDY).judge(STUDY, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
-    assert [claim.verdict.kind for claim in claims] == [kind, kind]
+    # The PPO document has one learner, so rarer synchronisation between two decides nothing of its claim.
+    of_central_learner = Kind.CONFIRMED if asynchrony > 1 else Kind.INCONCLUSIVE
+    assert [claim.verdict.kind for claim in claims] == [of_central_learner, kind]

@@ -67,10 +67,10 @@ def test_the_earlier_criterion_compares_a_pipelined_round_with_the_longer_phase(
     assert verdicts(oversubscribed="phases-busy-threads-pipelined")["D0.c5"] == "not judged"
 
 
-def test_lock_step_is_held_back_by_a_slow_worker_and_learns_from_the_newest_parameters() -> None:
+def test_lock_step_learns_from_the_newest_parameters_whatever_a_slow_worker_does() -> None:
     assert verdicts()["D2.c4"] == "confirmed"
-    assert verdicts({"stragglers-lock-step-slow-4": 600.0})["D2.c4"] == "mixed"
-    assert verdicts(late="stragglers-lock-step-slow-4")["D2.c4"] == "mixed"
+    assert verdicts({"stragglers-lock-step-slow-4": 600.0})["D2.c4"] == "confirmed"
+    assert verdicts(late="stragglers-lock-step-even")["D2.c4"] == "refuted"
 
 
 @pytest.mark.parametrize(

@@ -20,6 +20,7 @@ from plots.studies.ppo.side_by_side import speedups, transfers
 from plots.studies.ppo_search import ranked
 from plots.verdicts import Kind, judge_above
 from plots.verdicts.evidence import Judged
+from plots.verdicts.groups import ClaimGroup, group_of
 from plots.verdicts.material import Material, judge_study, what_would_settle
 from plots.verdicts.rules import Rules, share_of_seeds
 from prl.statistics import Estimate
@@ -71,8 +72,10 @@ def test_a_speedup_above_its_bound_is_flagged_and_ours_is_never_judged():
     assert (ours.ours.value, ours.verdict.kind) == (pytest.approx(2.9), Kind.NOT_RUN)
 
 
-@pytest.mark.parametrize(("regime", "cores", "reason"), [("as_is", 8, ""), ("wait", 2, "emulated")])
-def test_communication_is_judged_by_rays_share_with_8_workers(regime, cores, reason):
+@pytest.mark.parametrize(
+    ("regime", "cores", "kinds"), [("as_is", 8, [Kind.MATCHED, Kind.EXCEEDED]), ("wait", 2, [Kind.NOT_COMPARABLE] * 2)]
+)
+def test_communication_is_judged_by_rays_share_with_8_workers(regime, cores, kinds):
     link = launch(1000) | {"configuration": {"workers": 2, "agreement": "none"}, "link": {"bits_per_second": 1e9}}
     link |= {"counts": {"rounds": 1}, "seconds": link["seconds"] | {"collect": 1.005, "workers": [{"collect": 1.0}]}}
     link["communication"] = {"weights": {"bytes": 250_000}, "trajectories": {"bytes": 125_000}}
@@ -81,13 +84,12 @@ def test_communication_is_judged_by_rays_share_with_8_workers(regime, cores, rea
     records = records_of(launches, cores)
     times, shares = (transfers(PROGRAMS, DOCUMENTS, records, as_share) for as_share in (False, True))
     assert {one.verdict.kind for one in times} == {Kind.NOT_COMPARABLE}
-    assert [(one.verdict.kind, one.verdict.reason) for one in shares[::2]] == [
-        (Kind.MATCHED, reason),
-        (Kind.EXCEEDED, reason),
-    ]
+    assert [one.verdict.kind for one in shares[::2]] == kinds
     assert [one.link.value for one in times] == pytest.approx([2.0, 1.0, 5.0])
     table = communication_table(Material(records, DOCUMENTS, EXPERIMENTS, [], ()))
     assert table.rows[0].cells[next(i for i, name in enumerate(table.columns) if "put" in name)].startswith("20")
+    # The object store also gets a row, and its column moves no other one.
+    assert table.rows[-1].cells[table.columns.index("ms, Ray")].startswith("20") and "put" in table.columns[-1]
 
 
 def test_the_speed_table_has_the_documents_rows_and_its_intervals_become_numbers_in_csv():
@@ -109,10 +111,22 @@ def test_near_linear_speedup_is_judged_on_the_design_where_amdahls_law_allows_it
         "mpi-8": 1700,
         "mpi-16": 3000,
     }
-    records = records_of({f"wait.{name}": launch(speed) for name, speed in speeds.items()})
+    records = records_of({f"as_is.{name}": launch(speed) for name, speed in speeds.items()}, cores=16)
     claims = {claim.id: claim.verdict for claim in judge_study(study_named("ppo"), DOCUMENTS, records)}
     assert claims["D4.c2"].kind is kind
-    assert (claims["D4.c2"].reason == "emulated") == (kind is Kind.MIXED)
+
+
+@pytest.mark.parametrize(
+    ("regime", "cores", "group"), [("wait", 2, ClaimGroup.NOT_TESTABLE), ("as_is", 16, ClaimGroup.TESTED)], ids=str
+)
+def test_equal_timings_test_the_claims_on_scaling_with_real_steps_and_not_with_sleeping_ones(regime, cores, group):
+    launches = {"torch-single": launch(100), "torch-ray-2": launch(190, 0.01), "torch-ray-8": launch(560, 0.1)}
+    launches["torch-ray-16"] = launch(800, 1.0)
+    records = records_of({f"{regime}.{name}": one for name, one in launches.items()}, cores)
+    claims = {claim.id: claim for claim in judge_study(study_named("ppo"), DOCUMENTS, records)}
+    for name in ("D4.c2", "D4.c4", "D4.c6"):
+        assert group_of(claims[name], EXPERIMENTS[name]) is group
+        assert any(row.verdict.kind is Kind.CONFIRMED for row in claims[name].evidence) == (regime == "as_is")
 
 
 def test_an_inconclusive_claim_predicts_the_runs_that_would_settle_it():
@@ -147,7 +161,7 @@ def test_vector_processes_count_only_with_a_core_for_their_main_process(cores, k
 
 
 def test_the_reported_milliseconds_in_a_longer_round_are_no_smaller_share():
-    records = records_of({"wait.torch-ray-8": launch(500, weights=0.0583)})
+    records = records_of({"as_is.torch-ray-8": launch(500, weights=0.0583)}, cores=8)
     weights, trajectories, _ = transfers(PROGRAMS, DOCUMENTS, records, as_share=True)
     assert (weights.verdict.kind, trajectories.verdict.kind) == (Kind.NOT_COMPARABLE, Kind.EXCEEDED)
 
@@ -195,8 +209,10 @@ def test_only_a_learner_on_a_gpu_refutes_that_communication_is_the_main_limit(ha
 )
 def test_each_form_of_parallel_ppo_is_judged_where_it_has_its_cores(loop, processes, kind):
     launches = {"as_is.torch-loop-2": launch(loop), "as_is.torch-ray-2": launch(1000)}
-    launches |= {"wait.torch-parallel-4": launch(processes), "wait.torch-ray-4": launch(1000)}
-    records = records_of(launches)
+    launches["as_is.torch-parallel-2"] = launch(processes)
+    # Steps that sleep would confirm the claim, and decide nothing.
+    launches |= {"wait.torch-parallel-4": launch(2000), "wait.torch-ray-4": launch(1000)}
+    records = records_of(launches, cores=3)
     loops = records.runs["as_is.torch-loop-2"]
     loops.update({number: launch(loop + 10 * (-1) ** number) for number in loops})
     assert judge_claims(EXPERIMENTS, DOCUMENTS, records)[0].verdict.kind is kind

@@ -106,9 +106,9 @@ def test_experiments_name_cells_that_exist() -> None:
     names = {cell.name.removeprefix("tabular.") for cell in CELLS}
     experiments = load_experiments()
     for key in ("D0.c3", "D1.c1", "D1.c2", "D1.c5"):
-        for value in experiments[key].parameters.values():
+        for name, value in experiments[key].parameters.items():
             for cell in value if isinstance(value, list) else [value]:
-                assert not isinstance(cell, str) or cell in names
+                assert not isinstance(cell, str) or cell in names or name == "not_comparable"
     parameters = experiments["D1.c3"].parameters
     assert {f"agents-{cost}-{n}" for cost in parameters["costs"] for n in (1, *parameters["agents"])} <= names
 
@@ -140,8 +140,8 @@ def test_what_would_refute_does(runs: dict[str, dict[int, dict[str, Any]]]) -> N
 
     slow = changed("speed-pool-shared-threads-2", updates_per_second=1e7)
     assert judged(slow)["D1.c1"].verdict.kind is Kind.REFUTED
-    assert judged(changed("agents-wait-8", seconds={"learn": 3.0}))["D1.c3"].verdict.kind is Kind.REFUTED
-    # Without cost the agents that have a core each decide, too; those that share two do not.
+    assert judged(changed("agents-wait-8", seconds={"learn": 3.0}))["D1.c3"].verdict.kind is Kind.CONFIRMED
+    # Steps that sleep decide nothing. Without cost the agents that have a core each decide; those that share two do not.
     assert judged(changed("agents-none-2", seconds={"learn": 3.0}))["D1.c3"].verdict.kind is Kind.REFUTED
     assert judged(changed("agents-none-8", seconds={"learn": 3.0}))["D1.c3"].verdict.kind is Kind.CONFIRMED
     assert judged(changed("limit-taxi-step1", error=1e-6))["D1.c5"].verdict.kind is Kind.REFUTED
