@@ -41,13 +41,16 @@ def claim_links(material: Material, amendments: Amendments | None) -> dict[str, 
 
 def _cells(material: Material, claim: Judged, group: ClaimGroup) -> tuple[str | Verdict, str]:
     """The two cells that follow the claim in its group's table."""
-    measured = claim_sentence(material, claim)
+    sentence = claim_sentence(material, claim)
     if group is ClaimGroup.TESTED:
-        return verdict_cell(claim.verdict), measured
+        return verdict_cell(claim.verdict), sentence
+    reason = reason_cell(claim)
+    measured = sentence.removesuffix(reason).strip() or NOTHING
+    if claim.verdict.kind is Kind.NOT_RUN:
+        reason, measured = "This run did not measure it.", NOTHING
     if group is ClaimGroup.DESCRIPTION:
         return f"`{material.experiments[claim.id].parameters['command']}`", measured
-    reason = "This run did not measure it." if claim.verdict.kind is Kind.NOT_RUN else reason_cell(claim)
-    return reason, measured.removesuffix(reason_cell(claim)).strip() or NOTHING
+    return reason, measured
 
 
 def claim_blocks(material: Material, amendments: Amendments) -> list[Block]:

@@ -39,13 +39,15 @@ def with_usual_names(label: str, table: str = "") -> str:
     return label if usual == label else usual
 
 
+def with_renamed_cells(table: Table) -> Table:
+    rows = []
+    for row in table.rows:
+        cells = tuple(with_usual_names(cell, table.id) if isinstance(cell, str) else cell for cell in row.cells)
+        rows.append(replace(row, cells=cells))
+    return replace(table, rows=tuple(rows))
+
+
 def with_renamed_rows(block: Block) -> Block:
     if isinstance(block, Details):
         return replace(block, blocks=tuple(map(with_renamed_rows, block.blocks)))
-    if not isinstance(block, Table):
-        return block
-    rows = []
-    for row in block.rows:
-        cells = tuple(with_usual_names(cell, block.id) if isinstance(cell, str) else cell for cell in row.cells)
-        rows.append(replace(row, cells=cells))
-    return replace(block, rows=tuple(rows))
+    return with_renamed_cells(block) if isinstance(block, Table) else block

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from plots.estimates.measured import Measured
 from plots.pages import settings
-from plots.pages.mode_names import with_renamed_rows
+from plots.pages.mode_names import with_renamed_cells
 from plots.pages.stale import stale_blocks
 from plots.pages.verdict_table import with_reason_column
 from plots.records import RecordSet
@@ -96,7 +96,7 @@ def run_page(material: Material) -> list[Block]:
             "They depend on the machine. Rows with more busy workers than cores are oversubscribed and get no "
             "verdict on speed."
         ),
-        with_reason_column(replace(with_renamed_rows(summary), data=summary)),
+        with_reason_column(replace(with_renamed_cells(summary), data=summary)),
         *failed_check_blocks(material.estimates),
         *(block for hook in material.hooks("run_section") for block in hook(material.records)),
         *closing_blocks(material),

@@ -194,7 +194,9 @@ def test_the_page_lists_each_claim_once_in_the_group_that_its_data_names(redrawn
     for group in ("tested", "description", "not testable"):
         listed = [row["claim"].split()[0] for row in rows_in(redrawn, f"claims_{group.replace(' ', '_')}")]
         assert listed and listed == [claim["id"] for claim in claims if claim["group"] == group]
-    has_verdict = {claim["id"] for claim in claims if claim["verdict"] in ("confirmed", "refuted", "mixed", "inconclusive")}
+    has_verdict = {
+        claim["id"] for claim in claims if claim["verdict"] in ("confirmed", "refuted", "mixed", "inconclusive")
+    }
     assert has_verdict == {claim["id"] for claim in claims if claim["group"] == "tested"}
 
 

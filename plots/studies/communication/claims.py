@@ -110,5 +110,7 @@ def judge_claim(experiment: Experiment, documents: Documents, records: RecordSet
     verdict = all_of(verdicts) if remedies_agree and verdicts[0].kind is not Kind.CONFIRMED else any_of(verdicts)
     in_shared_memory = [beside(row) for row in earlier.evidence if row.where == _AS_IS]
     claim = conclude(experiment, documents, verdict, [*remedies.values(), *in_shared_memory])
-    outcomes = ", and ".join(f"{name} was {row.verdict.kind.value}" for name, row in remedies.items() if row.verdict != BESIDE)
+    outcomes = ", and ".join(
+        f"{name} was {row.verdict.kind.value}" for name, row in remedies.items() if row.verdict != BESIDE
+    )
     return replace(claim, note=f"Over a slow link, {outcomes}. {_UNEQUAL_ACTORS}")

@@ -43,9 +43,7 @@ def programs_table(experiment: Experiment, records: RecordSet, documents: Docume
         else:
             verdict = not_judged(amdahl_remark(timing, cell, single))
         subjects.append(Subject(label, name, f"{regime}.{single}", verdicts.get(name, verdict)))
-    return subject_table(
-        experiment.id, "Our reconstruction in PyTorch, and the phases of a round", records, subjects
-    )
+    return subject_table(experiment.id, "Our reconstruction in PyTorch, and the phases of a round", records, subjects)
 
 
 def curves_table(experiment: Experiment, records: RecordSet) -> Table | None:

@@ -29,6 +29,7 @@ from prl.statistics import Estimate
 Experiments = dict[str, Experiment]
 _STEPS = {"as_is": "steps at native cost", "busy": "emulated CPU-bound steps", "wait": "emulated steps"}
 _WITH_PUT = "ms, Ray with `ray.put`"
+_DEFAULT_WEIGHTS = ("learning.uniform-n1", "learning.uniform-n4")
 _HOSTS = "hosts, prl"
 _SPEED_TABLES = {
     "speed": ("Speedup", "speedup", "Training speed of PPO on Pendulum-v1"),
@@ -77,7 +78,8 @@ def convergence_answer(experiment: Experiment, documents: Documents, learning: L
     text = f"With {reported['workers']} workers, the PPO document needs {whole(reported['steps_to_minus_200'])} steps"
     median = inline(*learning.steps_cells(row["cell"], target, HELD)[:2])
     held = f"the median seed of prl needs {median} to hold it"
-    return f"{text} to reach a return of {target:g}; here {held if learning.seeds(row['cell']) else 'that was not measured'}."
+    here = held if learning.seeds(row["cell"]) else "that was not measured"
+    return f"{text} to reach a return of {target:g}; here {here}."
 
 
 def communication_answer(records: RecordSet, time: Comparison, share: Comparison) -> str:
@@ -191,6 +193,9 @@ def convergence(experiments: Experiments, documents: Documents, records: RecordS
     finding = _saving_finding(records, saving, experiments["D4.c3"].parameters["reported_saving"])
     ends = [learning.estimates.of("ppo.ends_at_target", row["cell"]) for row in stated[:2]]
     limit = f"{sentences.relapse_sentence(ends, target)} {sentences.convergence_limit(saving)}".strip()
+    if all(map(learning.seeds, _DEFAULT_WEIGHTS)):
+        one, four = (inline(*learning.steps_cells(cell, target, HELD)[:2]) for cell in _DEFAULT_WEIGHTS)
+        limit += f" From PyTorch's default weights, one environment needed {one} steps, and four needed {four}."
     return Answered("Convergence", answer, table, figures, drawing="learning-over-steps", finding=finding, limit=limit)
 
 

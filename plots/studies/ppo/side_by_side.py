@@ -106,7 +106,9 @@ def transfers(experiment: Experiment, documents: Documents, records: RecordSet, 
         elif not as_share:
             verdict = Verdict(Kind.NOT_COMPARABLE, "the document used other hardware")
         elif timing.regime != "as_is":
-            verdict = Verdict(Kind.NOT_COMPARABLE, "with emulated steps, a share cannot confirm or refute the reported one")
+            verdict = Verdict(
+                Kind.NOT_COMPARABLE, "with emulated steps, a share cannot confirm or refute the reported one"
+            )
         else:
             verdict = judge_figure(design, share, tolerance, higher_is_better=False)
             in_reported_round = judge_figure(spent, milliseconds, tolerance, higher_is_better=False)
