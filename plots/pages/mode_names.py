@@ -24,16 +24,16 @@ _RENAMINGS = (
     (r"own networks(, \d workers)", r"own networks (--agreement server)\1"),
 )
 # Only these tables set a server beside the architectures survey's, which all-reduce computes.
-_TABLES_OF_GOSSIP = ("gossip.", "D3.gossip", "D3.c2")
+_TABLES_OF_SERVERS = ("D3.gossip", "D3.c2")
 _SERVERS = (
-    (r"^parameter server\b", "averaging server (--agreement server)"),
-    (r"^all-reduce of gradients$", "summed gradients (--agreement all-reduce)"),
+    (r"^parameter server\b", "averaging (--agreement server)"),
+    (r"^all-reduce of gradients$", "gradients (--agreement all-reduce)"),
 )
 
 
 def with_usual_names(label: str, table: str = "") -> str:
     usual = label
-    for pattern, name in _SERVERS if table.startswith(_TABLES_OF_GOSSIP) else _RENAMINGS:
+    for pattern, name in _SERVERS if table in _TABLES_OF_SERVERS else _RENAMINGS:
         usual = re.sub(pattern, name, usual)
     # A link is a string too, and re.sub() may drop its target.
     return label if usual == label else usual

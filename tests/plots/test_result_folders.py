@@ -40,6 +40,7 @@ from plots.render.formats import NOTHING, inline_cell
 from plots.render.markdown import render_markdown
 from plots.render.text import plain
 from plots.report import terminal_text, write_report
+from plots.studies import claims_of
 from plots.studies.workers import precision
 from plots.verdicts import Kind, not_run
 from plots.verdicts.amendments import amendments_of
@@ -71,8 +72,9 @@ def test_a_released_folder_opens_whole_and_is_judged_by_both_criteria(tmp_path, 
     assert [name for name in names if re.search(r"\.\d+-\w+\.json", name) and name not in listed] == []
     data = json.loads((tmp_path / "verdicts.json").read_text())
     hybrid = next(claim for claim in data["claims"] if claim["id"] == "D0.c6")
-    # Five pairs cannot show that the best of four hybrids wins.
-    assert [row["verdict"] for row in (hybrid, *hybrid["evidence"])] == ["refuted", "inconclusive", "refuted"]
+    # The survey only describes hybrids, so only the earlier criterion has a verdict.
+    assert {row["verdict"] for row in (hybrid, *hybrid["evidence"])} == {"not judged"}
+    assert hybrid["amendments"][-1]["outcome"].startswith("refuted")
     # The median of all five ratios of the two sides' steps/s is 57,819 / 66,014.
     assert hybrid["evidence"][1]["value"] == pytest.approx(0.876, abs=1e-3)
     speed = next(figure for figure in data["figures"] if figure["id"] == "D4.speed")
@@ -409,7 +411,9 @@ def test_a_page_names_a_profile_that_runs_its_study(reference):
 
 
 def test_a_claim_that_is_refuted_in_only_one_case_names_the_undecided_one():
-    (hybrid,) = [claim for claim in gather(RELEASED).claims if claim.id == "D0.c6"]
+    material = gather(RELEASED)
+    # The page withholds this verdict, so it is taken from the study's judge.
+    _, hybrid = claims_of(material.study_of("D0.c6"), material.documents, material.records)
     undecided, refuted = hybrid.evidence
     assert re.search(f"refuted.*{refuted.where}.*undecided.*{undecided.where}", reason_cell(hybrid))
     assert reason_cell(replace(hybrid, evidence=(refuted,))) == NOTHING

@@ -10,7 +10,7 @@ from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.figures.interval_figure import interval_figure, labelled_estimates
-from plots.pages.mode_names import with_renamed_cells
+from plots.pages.mode_names import with_usual_names
 from plots.records import RecordSet
 from plots.render.blocks import Block
 from plots.studies.gossip.figures import bytes_figure, mixing_figure, seconds_figure
@@ -30,7 +30,8 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> It
     control = "workers that never synchronise"
     gains = control_table(rules, "gossip.gain", claim.parameters["rows"], control)
     gain = f"speedup in steps to the target over {control}\n(95 % intervals, widened to hold for all rows at once)"
-    for figure in interval_figure("gossip-gain", gain, labelled_estimates(with_renamed_cells(gains)), mark=1):
+    rows = [(with_usual_names(label, claim.id), estimate) for label, estimate in labelled_estimates(gains)]
+    for figure in interval_figure("gossip-gain", gain, rows, mark=1):
         yield replace(figure, caption="A speedup above 1 means fewer steps.", description="Speedup by strategy.")
     yield from (gains, bytes_figure(claim, rules))
     yield from (mixing_table(mixing, rules), mixing_figure(mixing, rules))

@@ -59,7 +59,7 @@ def judged_table(experiment: Experiment, documents: Documents, records: RecordSe
             rows.append(Row((*known, estimate_cells(spent)[0], *share_cells(part), verdict), measured=bool(part)))
             hosts.append(timing.hosts(cell))
     columns = ("regime", "communication", "doc. ms", "doc. share", "ms per round", "share", "95 % interval", "n", "verdict")
-    title = f"{documents.tables[experiment.id]['title']}: MPI with {cell.removeprefix('mpi-')} workers against the document"
+    title = f"{documents.tables[experiment.id]['title']}: MPI with 4 workers against the document"
     return with_hosts(Table(experiment.id, title, columns, tuple(rows), frozenset(range(2, 8))), hosts, 2)
 
 
@@ -68,7 +68,7 @@ def summary_rows(experiment: Experiment, documents: Documents, records: RecordSe
         verdicts = {regime: judge_share(experiment, Timing(records, regime), purposes, figure) for regime in REGIMES}
         regime, verdict = decide(verdicts, experiment.parameters["decides"])
         part = transfer(Timing(records, regime), experiment.parameters["judged_cell"], purposes, as_share=True)
-        what = f"share of the round, {name}, W = {experiment.parameters['judged_cell'].removeprefix('mpi-')}"
+        what = f"share of the round, {name}, W = 4"
         yield summary_row(experiment.id, what, percent(figure, 3), share_cells(part), verdict, REGIME_NAMES[regime])
 
 

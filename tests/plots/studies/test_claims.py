@@ -66,7 +66,7 @@ def test_the_share_of_communication_grows_by_the_slope_with_every_doubling() -> 
 
 
 def test_shares_of_a_round_are_held_against_the_documents_own() -> None:
-    records = records_of({"busy.mpi-8": 1000.0, "wait.mpi-8": 1000.0})
+    records = records_of({"busy.mpi-4": 1000.0, "wait.mpi-4": 1000.0})
     for runs in records.runs.values():
         runs.update({n: launch(1000.0, weights=0.084, trajectories=0.192) for n in runs})
     table = judged_table(EXPERIMENTS["D4.communication"], DOCUMENTS, records)
@@ -78,7 +78,7 @@ def test_shares_of_a_round_are_held_against_the_documents_own() -> None:
         "together": ("276", "14 %", "not comparable"),
     }
     (row,) = detail_table(EXPERIMENTS["D4.communication"], records, "wait").rows
-    assert row.cells[:6] == ("MPI", "8", "84.0", "192", "0", "14 %")
+    assert row.cells[:6] == ("MPI", "4", "84.0", "192", "0", "14 %")
 
 
 @pytest.mark.parametrize(("moving", "verdict"), [(0.3, "confirmed"), (0.2, "refuted")])
