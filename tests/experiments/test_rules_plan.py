@@ -54,7 +54,7 @@ def test_default_profile_decides_by_five_seeds_or_more() -> None:
             seeds.setdefault(run.cell.name, set()).add(run.replicate)
     # Rates are launches of a process, whose number is an amount of its own; whether a rule learns is seeds. Uniform replay
     # stands beside what a claim is about, and decides none.
-    launches = {"seeds": 20, "slow_seeds": 10, "deciding_seeds": 50, "lag_seeds": 20, "actor_seeds": 10, "uniform_seeds": 3, "rate_launches": 6}
+    launches = {"seeds": 20, "slow_seeds": 10, "deciding_seeds": 50, "lag_seeds": 20, "actor_seeds": 10, "uniform_seeds": 10, "rate_launches": 6}
     assert seeds == {cell.name: set(range(1, launches[cell.replicates] + 1)) for cell in CELLS if "default" not in cell.omit_in}
 
 

@@ -57,8 +57,8 @@ def spread_figure(experiment: Experiment, rules: Rules) -> Figure | None:
         if not all(map(rules.seeds, cells)):
             return None
         parts = {label: [_microseconds(rules.seeds(cell), phase) for cell in cells] for label, phase in phases.items()}
-        cost = "emulated blocking steps" if setting["winner"].startswith("samples-") else "native cost"
-        labels = [with_usual_names(experiment.parameters["labels"][cell]).replace(" (", "\n(") for cell in cells]
+        cost = "emulated" if setting["winner"].startswith("samples-") else "native cost"
+        labels = [with_usual_names(experiment.parameters["labels"][cell]) for cell in cells]
         panels[f"{setting['label']} ({cost})"] = labels, parts
     caption = "The mean time of an environment step by phase, for each parallel mode. A shorter bar is faster."
     return bars_figure("three-ways-spread", panels, "mean microseconds per step", caption, "Phases by parallel mode.")
