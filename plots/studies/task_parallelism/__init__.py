@@ -9,13 +9,14 @@ from functools import partial
 
 from experiments.criteria.definitions import REGIME_NAMES, Experiment
 from experiments.criteria.documents import Documents
-from experiments.criteria.kinds import SECONDS, SECONDS_TO_TARGET, STEPS_TO_TARGET, STEP_SHARE, SUCCESS, measures
+from experiments.criteria.kinds import SECONDS, SECONDS_TO_TARGET, STEPS_TO_TARGET, STEP_SHARE, SUCCESS, QuantityKind, measures
 from experiments.planning.study import Study
 from experiments.planning.table import Values
 from plots.estimates.estimates import Estimates
 from plots.estimates.fastest import Fastest, fastest
 from plots.estimates.measured import Measured
 from plots.figures.interval_figure import interval_figure
+from plots.pages.mode_names import with_usual_names
 from plots.records import Record, RecordSet
 from plots.render.blocks import Figure
 from plots.render.formats import number, whole
@@ -63,6 +64,11 @@ def reaches_target(record: Record) -> float:
     return float(math.isfinite(steps_to_target(record)))
 
 
+@measures(QuantityKind("share", "seed", more_is_better=True))
+def share_at_target(record: Record) -> float:
+    return sum(model["reached"] is not None for model in record["models"]) / len(record["models"])
+
+
 def search_rows(rules: Rules, parameters: Values) -> Iterator[Values]:
     searches = {"one": "random search", "two": "random search", "halving": "successive halving"}
     for key, label in searches.items():
@@ -108,7 +114,7 @@ def ways_figure(experiment: Experiment, rules: Rules) -> Figure | None:
     speedups = []
     for row in way_rows(rules, experiment.parameters):
         if speedup := rules.estimates.of("task_parallelism.speedup", row["cell"]):
-            speedups.append((f"{row['regime']} steps; {row['label']}", speedup))
+            speedups.append((f"{row['regime']} steps; {with_usual_names(row['label'])}", speedup))
     quantity = "speedup over training four models serially\n(emulated steps, 95 % intervals)"
     for figure in interval_figure("task-parallelism-ways", quantity, speedups, mark=1):
         return replace(figure, caption="Each kind of step has its own serial baseline.", description="Speedups.")
@@ -147,7 +153,8 @@ def judge_hybrid(experiment: Experiment, documents: Documents, rules: Rules) -> 
     p, verdicts, evidence = experiment.parameters, [], []
     for regime in _REGIMES:
         single, hybrid = p[regime]["single"], p[regime]["hybrid"]
-        what, ratio = "steps/s of the best hybrid / the best single kind", None
+        way = "the best hybrid" if regime == "wait" else "divided sampling and learning"
+        what, ratio = f"steps/s of {way} / the best single kind", None
         if not rules.why_not(single + hybrid) and (best := _best_hybrid(rules, regime, single + hybrid)):
             ratio = best.speedup
             what += f"; {_label(p, ratio.subject)} / {_label(p, ratio.baseline)}"
