@@ -106,7 +106,7 @@ check_gpu_torch := $(if $(libtorch),$(gpu_torch) check)
 
 reproduce_programs := reproduce_programs
 reproduce_needs := $(ray)
-reference := results/reference/amd-epyc-avx2-2-cores
+reference := results/reference/default
 cmake_options = $(own_torch) $(CMAKE_ARGS)
 
 # The quick profile needs LibTorch only for a GPU, and never Ray. Most benchmarks need neither. The program is compiled alike

@@ -5,7 +5,7 @@
 
 Keep the machine otherwise idle while it trains. To read the stored reference run, first unpack its records:
 
-    tar -C FOLDER -xf results/reference/amd-epyc-avx2-2-cores/records/ppo.tar.xz
+    tar -C FOLDER -xf results/reference/default/records/ppo.tar.xz
 
 The script needs only Python's own library. Every figure is a median, and the report has the intervals.
 """

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from pathlib import Path
 
-REFERENCE = Path(__file__).resolve().parents[1] / "results/reference/amd-epyc-avx2-2-cores"
+REFERENCE = Path(__file__).resolve().parents[1] / "results/reference/default"
 # Each is also a symbolic link in the checkout, for scripts that open the files themselves.
 EARLIER_NAMES = ("amd-epyc-avx2-2-cores", "intel-xeon-avx-512-2-cores")
 

@@ -1,6 +1,6 @@
 """Lists the figures and verdicts that differ between two result folders.
 
-    python -m plots.difference results/reference/amd-epyc-avx2-2-cores results/default
+    python -m plots.difference results/reference/default results/default
 
 Both are judged from their records by today's criteria. Figures differ when their 95 % intervals do not overlap, or,
 without intervals, by more than 10 %. A timing that has halved or doubled is always listed.

@@ -140,4 +140,4 @@ def reference_records():
     """They take seconds to load, so tests share them and must not change them."""
     from plots.records import load_records
 
-    return load_records(ROOT / "results/reference/amd-epyc-avx2-2-cores/records")
+    return load_records(ROOT / "results/reference/default/records")

@@ -252,7 +252,7 @@ def test_a_mode_that_was_clearly_later_at_the_target_is_not_advised(seconds, adv
 
 def test_the_references_transformer_is_advised_to_use_all_reduce(tmp_path):
     for name in ("plan", "workers"):
-        shutil.copy(ROOT / f"results/reference/amd-epyc-avx2-2-cores/records/{name}.tar.xz", tmp_path)
+        shutil.copy(ROOT / f"results/reference/default/records/{name}.tar.xz", tmp_path)
     records = load_records(tmp_path)
     (group,) = (group for group in groups_of(records, "workers") if group.name == "transformer")
     # Only a user's study gets a recommendation.
