@@ -1,11 +1,11 @@
-"""Measures prl's columns of the PPO document's three tables, and prints them beside the reported figures.
+"""Measures prl's columns of three of the PPO document's tables, and prints them beside the reported figures.
 
     python examples/three_tables.py                      # trains with build/prl, in under five minutes
     python examples/three_tables.py --read FOLDER        # only reads records, such as results/default/records
 
 Keep the machine otherwise idle while it trains. To read the stored reference run, first unpack its records:
 
-    tar -C FOLDER -xf results/reference/amd-epyc-avx2-2-cores/records/ppo.tar.xz
+    tar -C FOLDER -xf results/reference/default/records/ppo.tar.xz
 
 The script needs only Python's own library. Every figure is a median, and the report has the intervals.
 """
@@ -135,7 +135,7 @@ def print_speedups(folder: Path) -> None:
 
 
 def print_convergence(folder: Path) -> None:
-    print(f"\nConvergence: the steps until the return stays above {TARGET_RETURN}, and the final return")
+    print(f"\nConvergence: the steps until {EVALUATIONS_IN_A_ROW} evaluations in a row reach {TARGET_RETURN}")
     print_row("", "", "steps,", "steps,", "seeds that", "return,", "return,")
     print_row("", "workers", "reported", "prl", "got there", "reported", "prl")
     for name, (label, workers, reported_steps, reported_return) in REPORTED_CONVERGENCE.items():

@@ -1,6 +1,6 @@
 """Lists the figures and verdicts that differ between two result folders.
 
-    python -m plots.difference results/reference/amd-epyc-avx2-2-cores results/default
+    python -m plots.difference results/reference/default results/default
 
 Both are judged from their records by today's criteria. Figures differ when their 95 % intervals do not overlap, or,
 without intervals, by more than 10 %. A timing that has halved or doubled is always listed.
@@ -27,6 +27,7 @@ from statistics import median
 from typing import Any
 
 from experiments.planning.quick import is_quick
+from experiments.reference_folder import current_path
 from experiments.running.digest_check import DigestCheck, check_digests
 from plots.estimates.estimates import FinalRecords
 from plots.estimates.export import declared_estimates, numbers_of
@@ -277,7 +278,7 @@ def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(
         prog="plots.difference", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("folders", nargs=2, type=Path, metavar="FOLDER")
+    parser.add_argument("folders", nargs=2, type=current_path, metavar="FOLDER")
     parser.add_argument("--strict", action="store_true", help="fail if a verdict or a figure that must repeat differs")
     options = parser.parse_args(arguments)
     folders = options.folders

@@ -13,10 +13,10 @@ from pathlib import Path
 
 from experiments import freeze
 from experiments.planning.quick import ALGORITHMS_STUDY, SEEDS_STUDY
+from experiments.reference_folder import current_path
 from experiments.running.freshness import read_json, write_whole
 from plots.estimates.declared import built_in_studies
 from plots.pages import front_page, manual, quick
-from plots.pages.answers import tally_text
 from plots.pages.headline import answered_tables
 from plots.pages.parts import with_parts
 from plots.pages.quoted_figures import figures_without_estimate, linked_pages, with_current_figures
@@ -67,8 +67,8 @@ def sample_parts() -> dict[str, str]:
 
 
 def document_parts(reference: Material) -> dict[str, str]:
-    """The run's verdicts and tables. The report has more columns, the intervals, and each table's limit."""
-    parts = {"text: tally": part_text(Paragraph(tally_text(reference)))}
+    """The run's tables. The report has more columns, the intervals, and each table's limit."""
+    parts = {}
     for answered in answered_tables(reference):
         parts[f"short: {answered.table.id}"] = part_text(front_page.timed_table(answered, reference))
     tables_of_study = own_function(built_in_studies()[ALGORITHMS_STUDY], "readme_tables")
@@ -124,7 +124,8 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
 
 def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="plots.readme", description=__doc__)
-    parser.add_argument("--records", type=Path, default=REFERENCE / "records", help="default: the reference run's")
+    records = REFERENCE / "records"
+    parser.add_argument("--records", type=current_path, default=records, help="default: the reference run's")
     parser.add_argument("--manual-only", action="store_true", help="write only what comes from benchmarks' samples")
     options = parser.parse_args(arguments)
     try:

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 
 from plots.estimates.measured import Measured
 from plots.pages import settings
+from plots.pages.mode_names import with_renamed_cells
 from plots.pages.stale import stale_blocks
 from plots.pages.verdict_table import with_reason_column
 from plots.records import RecordSet
@@ -78,6 +80,7 @@ def closing_blocks(material: Material) -> list[Block]:
 
 def run_page(material: Material) -> list[Block]:
     documents = material.documents
+    summary = summary_table(material.experiments, documents, material.records)
     return [
         Heading(1, "All figures, machine and files"),
         Bullets((Link("Back to the overview", "report"),)),
@@ -89,11 +92,11 @@ def run_page(material: Material) -> list[Block]:
         Paragraph(
             "A figure is **matched** when our 95 % interval lies within 10 % of it. When the interval lies wholly "
             "outside, it is **exceeded** on the better side and **not reached** on the worse. Timings get these "
-            "verdicts only from the document's own design. "
+            "verdicts only from our reconstruction of the document's program, with real steps. "
             "They depend on the machine. Rows with more busy workers than cores are oversubscribed and get no "
-            "verdict on speed, except in claim D3.c8."
+            "verdict on speed."
         ),
-        with_reason_column(summary_table(material.experiments, documents, material.records)),
+        with_reason_column(replace(with_renamed_cells(summary), data=summary)),
         *failed_check_blocks(material.estimates),
         *(block for hook in material.hooks("run_section") for block in hook(material.records)),
         *closing_blocks(material),

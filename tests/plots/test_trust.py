@@ -1,10 +1,11 @@
-"""The claims' page says which verdicts an earlier criterion or another CPU did not give."""
+"""The page of amendments says which verdicts an earlier criterion or another CPU did not give."""
 
 import csv
 import re
 from dataclasses import replace
 
 import pytest
+from program import ROOT
 
 from plots.pages import trust
 from plots.pages.overview import claim_tables
@@ -37,11 +38,12 @@ def store(material, cpu, tmp_path, monkeypatch):
 
 def test_a_confirmation_is_named_if_an_earlier_criterion_fails_it_today_or_failed_it_then(reference, monkeypatch):
     monkeypatch.setattr(trust, "other_verdicts", lambda _: {})
-    run = with_verdicts(reference, dict.fromkeys(("D0.c4", "D1.c5", "D3.c4", "D3.c7"), Kind.CONFIRMED))
+    monkeypatch.setattr("plots.verdicts.material.tested_claims", lambda experiments, *_, **__: set(experiments))
+    run = with_verdicts(reference, dict.fromkeys(("D0.c4", "D1.c5", "D3.c6", "D4.c5"), Kind.CONFIRMED))
     changing = Amendment("", "", "", "", "", changes_verdict=True, general=False)
     amendments = {"D0.c4": [changing], "D1.c1": [changing], "D1.c5": [replace(changing, changes_verdict=False)]}
     page = render_markdown(block for block in trust.trust_blocks(run, amendments) if not isinstance(block, FilesOnly))
-    assert re.findall(r"D\d\.c\d", page) == ["D0.c4", "D3.c4", "D3.c7", "D3.c7"]
+    assert re.findall(r"D\d\.c\d", page) == ["D0.c4", "D3.c6", "D4.c5", "D4.c5"]
 
 
 def test_a_verdict_that_differs_on_another_cpu_is_marked_and_has_both_figures(reference, tmp_path, monkeypatch):
@@ -71,3 +73,9 @@ def test_the_stored_verdicts_include_those_of_the_reference(reference):
     stored = list(csv.reader(trust.STORED_VERDICTS.read_text(encoding="utf-8").splitlines()))
     own = list(csv.reader(table_csv(trust.cpu_table(reference)).splitlines()))
     assert len(own) > 1 and [row for row in own if row not in stored] == []
+
+
+def test_the_verdicts_that_a_release_stored_are_still_read(reference, monkeypatch):
+    monkeypatch.setattr(trust, "STORED_VERDICTS", ROOT / "tests/released/c4ebf77b/verdicts_by_cpu.csv")
+    others = trust.other_verdicts(with_verdicts(reference, {"D4.c2": Kind.INCONCLUSIVE}))["D4.c2"][1:]
+    assert ("4ccfb4d12942", "not comparable") in [row.cells[3:5] for row in others]

@@ -10,6 +10,7 @@ from experiments.criteria.definitions import Experiment
 from experiments.criteria.documents import Documents
 from experiments.planning.study import Study
 from plots.figures.interval_figure import interval_figure, labelled_estimates
+from plots.pages.mode_names import with_usual_names
 from plots.records import RecordSet
 from plots.render.blocks import Block
 from plots.studies.gossip.figures import bytes_figure, mixing_figure, seconds_figure
@@ -22,11 +23,6 @@ from plots.verdicts.evidence import Evidence, Judged, conclude, no_evidence
 from plots.verdicts.rules import BESIDE, UNPAIRED, Rules, held_rows
 from prl.statistics import Estimate
 
-_WITH_CLIPPING = (
-    " With the preset's clipping, {} seeds held the target with a server, {} with gossip, and {} with workers that "
-    "never synchronise."
-)
-
 
 def special_blocks(study: Study, documents: Documents, records: RecordSet) -> Iterator[Block | None]:
     rules = Rules(records, study.name)
@@ -34,7 +30,8 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> It
     control = "workers that never synchronise"
     gains = control_table(rules, "gossip.gain", claim.parameters["rows"], control)
     gain = f"speedup in steps to the target over {control}\n(95 % intervals, widened to hold for all rows at once)"
-    for figure in interval_figure("gossip-gain", gain, labelled_estimates(gains), mark=1):
+    rows = [(with_usual_names(label, claim.id), estimate) for label, estimate in labelled_estimates(gains)]
+    for figure in interval_figure("gossip-gain", gain, rows, mark=1):
         yield replace(figure, caption="A speedup above 1 means fewer steps.", description="Speedup by strategy.")
     yield from (gains, bytes_figure(claim, rules))
     yield from (mixing_table(mixing, rules), mixing_figure(mixing, rules))
@@ -66,10 +63,4 @@ def judge(study: Study, documents: Documents, records: RecordSet) -> list[Judged
     for row in parameters["speeds"]:
         cells = [row["cell"], row["other"]]
         evidence.append(rules.evidence(row["label"], "steps/s, ratio", "gossip.speedup", cells, BESIDE, UNPAIRED))
-    judged = conclude(claim, documents, all_of([*verdicts, together]), evidence)
-    note = "Runs without gradient clipping decide."
-    clipped = [rules.estimates.of("gossip.held", f"learning-{name}") for name in ("server", "ring", "apart")]
-    seeds = [f"{round(share.value * share.n)} of {share.n}" for share in clipped if share]
-    if len(seeds) == len(clipped):
-        note += _WITH_CLIPPING.format(*seeds)
-    return [replace(judged, note=note) if judged.verdict.kind is Kind.CONFIRMED else judged]
+    return [conclude(claim, documents, all_of([*verdicts, together]), evidence)]

@@ -111,7 +111,7 @@ def judged_workers(parameters: Values, records: RecordSet) -> int:
 
 
 def transport_rows(rules: Rules, parameters: Values) -> Iterator[Values]:
-    """With the most ranks that have a core each, and with as many as the document's figures imply."""
+    """With the most ranks that have a core each, and with as many as we assume that the document had."""
     records = rules.records
     cores = (records.cell("as_is.mpi-8") or {}).get("cores_of_hosts") or records.usable_cores
     native, judged = max((ranks for ranks in (4, 8) if ranks <= cores), default=2), judged_workers(parameters, records)
