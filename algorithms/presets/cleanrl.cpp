@@ -3,6 +3,8 @@
 namespace prl {
 namespace {
 
+// These are CleanRL's hyperparameters. Its ppo_continuous_action.py also treats a time limit as a termination, whereas
+// prl bootstraps the value there.
 RulePreset ppo(ActionKind actions) {
   RulePreset preset;
   preset.name = "cleanrl";
