@@ -440,7 +440,9 @@ def built_in_studies() -> dict[str, Study]:
 
 @cache
 def _earlier_studies() -> list[Study]:
-    return [load_study(path) for path in sorted(EARLIER_FOLDER.glob("*.toml"))]
+    """The newest form of a study comes first. One in a subfolder is newer, and is drawn by today's page code."""
+    paths = [*sorted(EARLIER_FOLDER.glob("*/*.toml")), *sorted(EARLIER_FOLDER.glob("*.toml"))]
+    return [load_study(path) for path in paths]
 
 
 def _design_of(cells: Iterable[tuple[str, str]]) -> set[str]:
