@@ -110,9 +110,9 @@ def test_eight_of_dqns_seeds_and_every_timed_one_reach_the_target_on_fresh_episo
 
 
 def test_the_run_of_an_earlier_release_keeps_its_tasks_and_targets():
-    (earlier,) = (study for study in load_studies(EARLIER_FOLDER) if study.name == STUDY.name)
-    for study in (earlier, STUDY):
-        assert studies_of_plan(study.plan(build_with(2)))[STUDY.name].path == study.path
+    for study in (*load_studies(EARLIER_FOLDER), *load_studies(EARLIER_FOLDER / "c4ebf77b"), *load_studies()):
+        if study.name in (STUDY.name, "algorithm_seeds"):
+            assert studies_of_plan(study.plan(build_with(2)))[study.name].path == study.path
 
 
 def test_a_target_from_gymnasium_is_its_threshold():
