@@ -9,7 +9,7 @@ import sys
 # Folder -> the project folders whose headers its files may include, and which of the restricted headers they may.
 ALLOWED = {
     "core": ({"core"}, ()),
-    "envs": ({"core", "envs"}, ()),
+    "envs": ({"core", "envs"}, ("nlohmann/",)),
     "device": ({"core", "envs", "device"}, ()),
     "algorithms": ({"core", "algorithms"}, ("torch/",)),
     "parallel": ({"core", "parallel"}, ("tbb/", "mpi.h", "thread")),

@@ -82,9 +82,12 @@ def parse_acceptance(text: str) -> Intention:
     rows, _, reason = text.partition("=")
     if not rows.strip() or not reason.strip():
         raise BenchmarkError(f"--accept '{text}' needs rows and a reason, such as 'returns/gae/*=checks for NaN'")
-    if limited := re.fullmatch(r"(.+)<\s*(\d+\.?\d*)\s*%?\s*", rows):
-        return Intention(ACCEPTED, limited[1].strip(), reason.strip(), float(limited[2]))
-    return Intention(ACCEPTED, rows.strip(), reason.strip())
+    if "<" not in rows:
+        return Intention(ACCEPTED, rows.strip(), reason.strip())
+    limited = re.fullmatch(r"([^<]+)<\s*(\d*\.?\d+)\s*%?\s*", rows)
+    if limited is None or float(limited[2]) == 0:
+        raise BenchmarkError(f"--accept '{text}' needs per cent above 0 after '<', as in 'returns/gae/*<20%=why'")
+    return Intention(ACCEPTED, limited[1].strip(), reason.strip(), float(limited[2]))
 
 
 def reason_for(name: str, kind: str, intentions: Iterable[Intention]) -> str:

@@ -62,6 +62,8 @@ class Outcome:
 
     def _with_acceptance(self, row: Finding) -> Finding:
         entries = [entry for entry in self.intended if entry.kind == ACCEPTED and entry.covers(row.name)]
+        # An entry without a limit must not hide what another entry's limit refuses.
+        entries = [entry for entry in entries if entry.at_most is not None] or entries
         if reason := reason_for(row.name, ACCEPTED, (entry for entry in entries if entry.allows(row.ratio))):
             return replace(row, verdict=ACCEPTED, detail=f"{row.detail}: {reason}")
         return replace(row, detail=f"{row.detail}, above the accepted {entries[-1].at_most:g} %") if entries else row

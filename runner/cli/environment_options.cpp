@@ -1,10 +1,8 @@
 #include "runner/cli/environment_options.hpp"
 
-#include <cstdlib>
-#include <string_view>
-
 #include "envs/runtime/simulator_entry.hpp"
 #include "runner/cli/add_option.hpp"
+#include "runner/cli/replay_check.hpp"
 
 namespace prl {
 
@@ -42,8 +40,7 @@ void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
                           "when a vector environment restarts an episode that has ended [what it declares]");
   add_value(command, "--evaluation-instances", options.evaluation_instances, "N",
             "how many of the --evaluation-envs may share one Python interpreter; 0 for as many as in training");
-  const char* const replay_check = std::getenv("PRL_REPLAY_CHECK");
-  options.replay_check = replay_check != nullptr && std::string_view(replay_check) == "true";
+  options.replay_check = replay_check_by_default(false);
   add_value(command, "--replay-check", options.replay_check, "true|false",
             "first take random actions in a Python environment, to test its seeding and its instances' independence");
   add_value(command, "--first-worker-index", options.first_worker_index, "N",

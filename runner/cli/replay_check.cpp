@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstdlib>
 #include <vector>
 
 #include "runner/loop/run_evaluation.hpp"
@@ -48,6 +49,12 @@ bool return_stagnates(const TrainingResult& result) {
 
 }  // namespace
 
+bool replay_check_by_default(bool usually) {
+  const char* const chosen = std::getenv("PRL_REPLAY_CHECK");
+  if (chosen == nullptr) return usually;
+  return usually ? std::string_view(chosen) != "false" : std::string_view(chosen) == "true";
+}
+
 std::string options_that_separate(const RunConfiguration& c) {
   if (shares_interpreters(c)) return fmt::format("--workers {}", c.environments);
   return evaluation_instances(c) > 1 ? "--evaluation-instances 1" : "";
@@ -64,7 +71,8 @@ ReplayFindings check_replay(const std::shared_ptr<PythonHost>& describing, const
 void print_replay_hint(const RunConfiguration& c, const TrainingResult& result) {
   const bool may_help = is_python_environment(c.environment) && !c.environment_options.replay_check;
   if (!may_help || !shares_interpreters(c) || !return_stagnates(result)) return;
-  fmt::print("  hint        no clear gain in return: --replay-check true tests whether instances disturb each other\n");
+  fmt::print(
+      "  hint        no clear gain in training return: --replay-check true tests if instances disturb each other\n");
 }
 
 }  // namespace prl

@@ -9,6 +9,9 @@
 
 namespace prl {
 
+// Whether a command runs the check without --replay-check. PRL_REPLAY_CHECK overrides what it `usually` does.
+bool replay_check_by_default(bool usually);
+
 // The options that give each instance of the run an interpreter of its own, or "" if each has one.
 std::string options_that_separate(const RunConfiguration& c);
 

@@ -136,6 +136,7 @@ bool ParameterRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& out
   const auto sum = [this](std::span<double> values) { sums_.add_up(values); };
   if (!join_reports(report, transport_.rank(), transport_.size(), sum, outcome)) {
     if (members_differ()) average_members(outcome);
+    if (rounds_done_ > rounds_done_before(configuration_)) warn_of_narrow_statistics();
     boundary_.rewind(episodes_);
     if (configuration_.checkpoint.unsaved_after(rounds_done_)) keep();
     return false;
@@ -182,10 +183,13 @@ void ParameterRounds::warn_of_narrow_statistics() {
   const bool too_narrow = sample_means_.averaged_too_narrowly(seen_, transport_.size(), add_up);
   transport_.ledger() = before;
   if (!too_narrow || transport_.rank() != 0) return;
+  const std::string cause =
+      "the workers' observations differ, and a synchronous server or gossip only averages their normalisation "
+      "statistics, so the policy's variances are too small";
   warnings->raise(WarningKind::kNarrowStatistics,
-                  "the workers' observations differ, and a synchronous server or gossip only averages their "
-                  "normalisation statistics, so the policy's variances are too small: lower --agree-every, or give "
-                  "--schedule async --order round-robin or --agreement all-reduce, which pool the statistics");
+                  fmt::format("{}: {}give --schedule async --order round-robin or --agreement all-reduce, which pool "
+                              "the statistics",
+                              cause, agree_every_ > 1 ? "lower --agree-every, or " : ""));
 }
 
 void ParameterRounds::average_members(RoundOutcome& outcome) {

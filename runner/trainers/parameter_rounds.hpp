@@ -62,7 +62,7 @@ class ParameterRounds final : public RoundRunner {
   void join_replay_counts();
   // All workers call it; parameters() become the average on worker 0.
   void average_members(RoundOutcome& outcome);
-  // All workers call it after the last round.
+  // All workers call it when the run ends.
   void warn_of_narrow_statistics();
   bool members_differ() const { return gossips_ || !meeting_due(); }
   bool meeting_due() const { return rounds_done_ % agree_every_ == 0 || rounds_done_ == all_rounds_; }

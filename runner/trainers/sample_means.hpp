@@ -32,7 +32,7 @@ class SampleMeans {
     }
     add_up(std::span(moments));
     constexpr double kClearly = 0.8;
-    constexpr double kRounding = 1e-6;
+    constexpr double kRounding = 1e-10;  // the square of a mean's relative error
     for (std::size_t k = 0; k < features; ++k) {
       const double between_learners = moments[features + k] - moments[k] * moments[k];
       const auto variance = static_cast<double>(averaged[buffers_.variances_offset() + k]);

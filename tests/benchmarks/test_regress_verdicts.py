@@ -110,6 +110,17 @@ def test_a_row_is_accepted_only_up_to_its_limit(timed, tmp_path):
     assert Outcome(None, 0.1, (), 0, (), costs, [parse_acceptance("*<20=why")]).slower == ["instructions: b"]
 
 
+def test_an_entry_without_a_limit_does_not_lift_another_ones():
+    accepted = [parse_acceptance("*=any"), parse_acceptance("a*<20%=why")]
+    assert Outcome(None, 0.1, (), 0, (), [Finding("a", "slower", ratio=1.9)], accepted).slower == ["a"]
+
+
+@pytest.mark.parametrize("limit", ["=20%", "20,5%", "-5%", "0%", "1.2x"])
+def test_a_malformed_limit_is_refused(limit):
+    with pytest.raises(BenchmarkError):
+        parse_acceptance(f"a*<{limit}=why")
+
+
 def test_the_projects_accepted_entries_have_limits_and_released_ones_need_none(tmp_path):
     assert all(entry.at_most for entry in read_intended(Path(__file__).parents[2]) if entry.kind == "accepted")
     (tmp_path / FILE).parent.mkdir(parents=True)

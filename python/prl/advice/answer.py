@@ -143,7 +143,7 @@ def _doubts(found: Record) -> list[Section]:
         made.append((void, []))
     profile = found.get("workload", {}).get("profile", {})
     if failure := profile.get("replay_warning"):
-        made.append(("The environment failed the replay check, so no two instances should share a process:", [failure]))
+        made.append(("The environment failed the replay check, so its instances may disturb each other:", [failure]))
         if (advised := found.get("advised")) and advised["workers"] < found["workload"]["environments"]:
             made.append((INSTANCES_STILL_SHARE, []))
     if rendering := profile.get("rendering_warning"):

@@ -20,8 +20,8 @@ from prl.thread_traits import work_seconds
 SERIAL_SHARE = 0.3
 _SHORT_ROUND_SECONDS = 5.0
 INSTANCES_STILL_SHARE = (
-    "Instances still share processes here, because --workers or the limit on workers allows fewer than --envs. "
-    "To separate them, give fewer --envs, or as many --workers."
+    "The replay check failed, but instances share processes here, because --workers or the limit on workers allows "
+    "fewer than --envs. If they disturb each other, give fewer --envs, or as many --workers."
 )
 _STEADY = "--evaluate-every 0 --final-episodes 0 --warmup-rounds 1"
 

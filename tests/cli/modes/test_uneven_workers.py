@@ -121,6 +121,7 @@ def test_a_stale_last_merge_does_not_undo_the_policy(tmp_path, mode):
     [
         (f"{THREADS} --agreement server --agree-every 40", True),
         (f"{MPI} --agreement gossip --agree-every 50 --stop-after 30", True),
+        (f"{PROCESSES} --agreement server --agree-every 40 --evaluate-every 2 --stop-at-return 0", True),
         (f"{THREADS} --agreement server", False),
     ],
 )

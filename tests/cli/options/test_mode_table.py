@@ -33,6 +33,7 @@ UNUSUAL_VALUES = {
     "learner_from": "kept",
     "max_lag": "2",
     "merge_rate": "0.3",
+    "order": "round-robin",
     "publish_weights": "false",
     "queue_depth": "2",
     "refresh_after_merge": "false",
