@@ -20,9 +20,9 @@ _TABLES = {
 }
 _LEGEND = (
     "A speedup from steps that sleep decides no claim. An 'emulated' verdict rests on an emulated slow link or slow "
-    "worker, and another run may change a 'close' one. The mark ‡ says that we changed the criterion after seeing "
-    "data, and ¶ that another CPU gave another verdict. A return is held once five evaluations in a row reach it. "
-    "The target of CartPole-v1 is 475, and that of Pendulum-v1 is -200."
+    "worker, and another run may change a 'close' one. The mark ‡ says that we changed a criterion or setting "
+    "after seeing data, and ¶ that another CPU gave another verdict. A return is held once five evaluations in a row "
+    "reach it. The target of CartPole-v1 is 475, and that of Pendulum-v1 is -200."
 )
 
 

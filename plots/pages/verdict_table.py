@@ -92,8 +92,8 @@ def deciding_evidence(claim: Judged) -> list[Evidence]:
     return [first[kind] for kind in kinds if kind in first]
 
 
-def figure_and_reason(claim: Judged) -> str:
-    """Sentences on the measurements that decide the verdict, and then any reason that they do not show."""
+def deciding_sentence(claim: Judged) -> str:
+    """One sentence with the measurements that decide the verdict, or the verdict's reason if there are none."""
     rows = deciding_evidence(claim)
     confirming = [row for row in claim.evidence if row.verdict.kind is Kind.CONFIRMED]
     if claim.id in IN_FULL:
@@ -101,10 +101,10 @@ def figure_and_reason(claim: Judged) -> str:
     elif len(rows) == 2:
         # The two sides of a mixed verdict are easier to compare if they state the same quantity.
         rows[0] = next((row for row in confirming if row.what == rows[1].what), rows[0])
-    sentences = [measurement_sentence(claim.id, row) for row in rows]
-    if (reason := reason_cell(claim)) != NOTHING or not sentences:
-        sentences.append(reworded(reason))
-    return " ".join(sentences)
+    first, *others = [measurement_sentence(claim.id, row) for row in rows] or [reworded(reason_cell(claim))]
+    for other in others:
+        first = f"{first.removesuffix('.')}, and {other[0].lower()}{other[1:]}"
+    return first
 
 
 def claim_sentence(material: Material, claim: Judged) -> str:
@@ -113,15 +113,20 @@ def claim_sentence(material: Material, claim: Judged) -> str:
     templates = (FINDINGS if is_testable else INSTEAD).get(claim.id, [])
     if sentences := filled(templates, "", material.estimates):
         return _WITHOUT_WIDTH.sub(r"\1", sentences[0]).replace("NOTE", reworded(claim.note)).strip()
-    return figure_and_reason(claim)
+    return deciding_sentence(claim)
 
 
 def claim_reason(material: Material, claim: Judged) -> str:
-    """The claim's sentence, after the reason why it cannot be tested, if there is one."""
-    sentence = claim_sentence(material, claim)
-    if claim.verdict.kind is not Kind.NOT_COMPARABLE or reason_cell(claim) in sentence:
+    return figure_and_reason(claim, claim_sentence(material, claim))
+
+
+def figure_and_reason(claim: Judged, sentence: str = "") -> str:
+    """The claim's sentence, after the reason why it cannot be tested, or before the reason of its verdict."""
+    sentence = sentence or deciding_sentence(claim)
+    reason = reworded(reason_cell(claim))
+    if claim.verdict.kind is Kind.NOT_JUDGED or reason == NOTHING or reason in sentence:
         return sentence
-    return f"{reason_cell(claim)} {sentence}"
+    return f"{reason} {sentence}" if claim.verdict.kind is Kind.NOT_COMPARABLE else f"{sentence} {reason}"
 
 
 def verdict_table(material: Material, claims: Sequence[Judged]) -> Table:

@@ -113,4 +113,6 @@ def judge_claim(experiment: Experiment, documents: Documents, records: RecordSet
     outcomes = ", and ".join(
         f"{name} was {row.verdict.kind.value}" for name, row in remedies.items() if row.verdict != BESIDE
     )
-    return replace(claim, note=f"Over a slow link, {outcomes}. {_UNEQUAL_ACTORS}")
+    # The unequal actors work against asynchrony, so they cast no doubt on a gain.
+    doubt = "" if remedies["asynchrony"].verdict.kind is Kind.CONFIRMED else f" {_UNEQUAL_ACTORS}"
+    return replace(claim, note=f"Over a slow link, {outcomes}.{doubt}")

@@ -123,5 +123,5 @@ def communication_limit(documents: Documents, workers: int) -> str:
     taken, ideal, stated = loss_against_ideal(documents, workers)
     return (
         f"The document used other hardware, and names no number of workers. If it had {workers}, as we assume, its "
-        f"communication explains {percent(stated / (taken - ideal))} of the time that they lose against ideal scaling."
+        f"communication explains {percent(stated / (taken - ideal))} of the loss against ideal scaling."
     )
