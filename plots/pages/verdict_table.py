@@ -117,7 +117,10 @@ def claim_sentence(material: Material, claim: Judged) -> str:
 
 
 def claim_reason(material: Material, claim: Judged) -> str:
-    return figure_and_reason(claim, claim_sentence(material, claim))
+    """The claim's sentence with its reason. A sentence of FINDINGS needs none."""
+    sentence = claim_sentence(material, claim)
+    is_complete = claim.id in FINDINGS and claim.verdict.kind is not Kind.NOT_COMPARABLE
+    return sentence if is_complete else figure_and_reason(claim, sentence)
 
 
 def figure_and_reason(claim: Judged, sentence: str = "") -> str:
