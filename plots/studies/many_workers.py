@@ -80,6 +80,17 @@ def _findings(algorithm: str, lines: Lines) -> Iterator[str]:
         yield f"With {_WORKERS[-1]} workers, these {algorithm} architectures {outcome}: {', '.join(labels)}."
 
 
+def _ape_x_findings(cell: str, estimates: Estimates) -> Iterator[str]:
+    if speedup := estimates.of("many_workers.speedup", cell):
+        yield f"On LunarLander, Ape-X took {with_interval(speedup)} times the steps/s of serial DQN."
+    for comparison, goal in (("sooner", "holding the threshold"), ("first_sooner", "first reaching the threshold")):
+        sooner = estimates.of(f"many_workers.{comparison}", cell)
+        if sooner and sooner.unreached:
+            yield f"Too few seeds got as far as {goal} to give a speedup for that."
+        elif sooner:
+            yield f"Its speedup in seconds until {goal} was {with_interval(sooner)}."
+
+
 def _draw_panel(axes: Axes, lines: Lines) -> None:
     colours = dict(zip(lines, PALETTE, strict=False)) | {_CONTROL: GREY}
     for index, (label, points) in enumerate(lines.items()):
@@ -121,8 +132,6 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> li
             sentences += _findings(algorithm, lines)
     for cell in records.runs:
         if cell.startswith("many_workers.replay-apex"):
-            sooner = estimates.of("many_workers.sooner", cell.removeprefix("many_workers."))
-            if sooner and not sooner.unreached:
-                sentences.append(f"Ape-X's speedup to LunarLander's threshold was {with_interval(sooner)}.")
+            sentences += _ape_x_findings(cell.removeprefix("many_workers."), estimates)
     figures = [_figure(panels)] if panels else []
     return [Answer(tuple(sentences)), *figures]
