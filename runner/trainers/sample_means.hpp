@@ -32,11 +32,11 @@ class SampleMeans {
     }
     add_up(std::span(moments));
     constexpr double kClearly = 0.8;
-    constexpr double kRounding = 1e-10;  // the square of a mean's relative error
+    constexpr double kNoiseOfMeans = 1e-10;  // the square of a mean's relative error
     for (std::size_t k = 0; k < features; ++k) {
       const double between_learners = moments[features + k] - moments[k] * moments[k];
       const auto variance = static_cast<double>(averaged[buffers_.variances_offset() + k]);
-      if (variance < kClearly * between_learners - kRounding * moments[features + k]) return true;
+      if (variance < kClearly * between_learners - kNoiseOfMeans * moments[features + k]) return true;
     }
     return false;
   }
