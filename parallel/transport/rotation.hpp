@@ -20,7 +20,7 @@
 
 namespace prl {
 
-enum class ExchangeOrder { kArrival, kRoundRobin };
+enum class ExchangeOrder : std::uint8_t { kArrival, kRoundRobin };
 
 class Rotation {
  public:

@@ -123,7 +123,7 @@ bool AsynchronousRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& 
   gather();
   // The average includes all finished segments, but the bytes only those whose reports were taken.
   const std::uint64_t bytes = weight_bytes_before(configuration_) + counts_->ledger().of(Purpose::kWeights).bytes;
-  if (evaluates_average_) outcome.members = {*disagreement_, bytes};
+  if (evaluates_average_) outcome.members = {disagreement_.value_or(0.0), bytes};
   return true;
 }
 

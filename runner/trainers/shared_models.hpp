@@ -95,6 +95,7 @@ struct MergingServerModel final : SharedModel {
   void load(std::span<float> to, const Waiter& waiter) override { server.load(to, waiter); }
   void add_unmerged(const RunConfiguration& c, const SegmentTickets& tickets, std::span<float> to) override {
     std::vector<LocalParameters> workers;
+    workers.reserve(static_cast<std::size_t>(c.workers));
     for (int worker = 0; worker < evaluated_workers(c); ++worker) {
       workers.push_back({server.own(worker).data(), tickets.finished_by(worker)});
     }

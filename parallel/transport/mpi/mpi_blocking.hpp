@@ -41,7 +41,7 @@ void send_values(const MpiSession& session, int to, int tag, std::span<const Val
   check_mpi(MPI_Isend(values.data(), bytes, MPI_BYTE, to, tag, session.communicator(), &request), "send a message");
   session.ring(to);
   await_request(session, request);
-}
+}  // NOLINT(clang-analyzer-optin.mpi.MPI-Checker): it does not know that MPI_Test finishes a request
 
 // `values` has room for at least as much as arrives.
 template <typename Value>
@@ -51,7 +51,7 @@ void receive_values(const MpiSession& session, int from, int tag, std::span<Valu
   check_mpi(MPI_Irecv(values.data(), bytes, MPI_BYTE, from, tag, session.communicator(), &request),
             "receive a message");
   await_request(session, request);
-  session.ring(from);
+  session.ring(from);  // NOLINT(clang-analyzer-optin.mpi.MPI-Checker): as above
 }
 
 }  // namespace prl
