@@ -296,6 +296,7 @@ void describe_gossip(const RunConfiguration& c, ModeDescriptor& mode) {
             "under MPI, --order round-robin needs a learner or a server that receives from one rank after the other, "
             "and gossip has neither; use threads or processes, or --order arrival",
             mode);
+  if (mode.uses_mpi) std::erase(mode.options, "order");
   take({"graph"}, mode);
   mode.evaluates_average = true;
   // Beside each asynchronous worker, a thread answers its neighbours.
