@@ -17,10 +17,12 @@ from plots.figures.drawing import BLACK, GREY, PALETTE
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Block, Figure
 from plots.render.formats import with_interval
+from plots.studies.algorithms.figures import spread_places
 from plots.verdicts.rules import Rules
 from prl.records import Record
 
 _WORKERS = (1, 2, 8, 16)
+_NAME_GAP = 0.055  # the least distance between two names, as a share of the vertical axis
 _CONTROL = "never synchronise"
 _PANELS = {"ppo": "PPO", "actor_critic": "actor-critic"}
 # The row that is the same computation as a row that the study omits. With one worker, that is the serial algorithm.
@@ -105,10 +107,10 @@ def _draw_panel(axes: Axes, lines: Lines) -> None:
     axes.set_xticks(_WORKERS, ["1\n(serial)", *map(str, _WORKERS[1:])])
     axes.minorticks_off()
     bottom, top = axes.get_ylim()
-    height = bottom
-    for label in sorted(lines, key=lambda label: lines[label][-1].value):
-        height = max(lines[label][-1].value, height + 0.055 * (top - bottom))
-        axes.text(1, height, label, color=colours[label], va="center", transform=axes.get_yaxis_transform())
+    labels = sorted(lines, key=lambda label: lines[label][-1].value)
+    heights = [(lines[label][-1].value - bottom) / (top - bottom) for label in labels]
+    for label, height in zip(labels, spread_places(heights, _NAME_GAP), strict=True):
+        axes.text(1, height, label, color=colours[label], va="center", transform=axes.transAxes)
 
 
 def _figure(panels: dict[str, Lines]) -> Figure:

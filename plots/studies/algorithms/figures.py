@@ -10,24 +10,18 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from functools import partial
-from typing import Any
 
-import numpy as np
 from matplotlib.axes import Axes
-from matplotlib.ticker import EngFormatter, MaxNLocator, PercentFormatter
+from matplotlib.ticker import EngFormatter, MaxNLocator
 
 from experiments.criteria.quantities import evaluation_returns, evaluation_steps
 from plots.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas
 from plots.figures.drawing import BLACK, GREY, MODE_COLOURS
 from plots.render.blocks import Figure
-from plots.studies.algorithms.trainings import Training
+from plots.studies.algorithms.trainings import MODE_HEADINGS, ROLLOUT_MODES, Training
 
-_MODE_LOOKS: dict[str, dict[str, Any]] = {
-    "threads": {"marker": "o", "label": "threads divide the collecting"},
-    "auto": {"marker": "D", "fillstyle": "none", "markeredgewidth": 1.8, "label": "auto also divides the learning"},
-}
-_NAME_GAP = 0.05  # the least distance between two names, as a share of the vertical axis
-_CROWD_GAP = 0.12  # algorithms whose shares of collecting are this close get one column of names
+_MARKERS = {"threads": "o", "processes": "s", "mpi": "^", "auto": "D"}
+_LANE = 0.2  # the distance between two modes' marks, as a share of a row's height
 
 
 def spread_places(places: Sequence[float], gap: float) -> list[float]:
@@ -42,75 +36,51 @@ def spread_places(places: Sequence[float], gap: float) -> list[float]:
     return spread
 
 
-def _crowds(trainings: Sequence[Training]) -> list[list[Training]]:
-    crowds: list[list[Training]] = []
-    for training in sorted(trainings, key=lambda training: training.collecting_share):
-        if not crowds or training.collecting_share - crowds[-1][-1].collecting_share > _CROWD_GAP:
-            crowds.append([])
-        crowds[-1].append(training)
-    return crowds
-
-
-def _named_speedup(training: Training) -> float:
-    return training.speedup("auto") or training.speedup("threads") or 1.0
-
-
-def _draw_names(axes: Axes, trainings: Sequence[Training]) -> None:
-    """Writes the names to the right of their points, each with a line to its point of auto."""
-    bottom, top = axes.get_ylim()
-    line = {"arrowstyle": "-", "color": GREY, "linewidth": 0.6, "relpos": (0, 0.5), "shrinkB": 4}
-    backing = {"facecolor": "white", "edgecolor": "none", "pad": 1}
-    for crowd in _crowds(trainings):
-        column = crowd[-1].collecting_share + 0.07
-        ordered = sorted(crowd, key=_named_speedup)
-        heights = [(_named_speedup(training) - bottom) / (top - bottom) for training in ordered]
-        for training, height in zip(ordered, spread_places(heights, _NAME_GAP), strict=True):
-            point = (training.collecting_share, _named_speedup(training))
-            place = (column, bottom + height * (top - bottom))
-            axes.annotate(training.algorithm, point, place, va="center", arrowprops=line, bbox=backing, fontsize=9)
-
-
-def _draw_intervals(axes: Axes, trainings: Sequence[Training], mode: str) -> None:
-    for training in trainings:
+def _draw_mode(axes: Axes, trainings: Sequence[Training], mode: str, lane: float) -> None:
+    heading = MODE_HEADINGS[mode]
+    colour = MODE_COLOURS[heading]
+    label = "auto, which also divides the learning" if mode == "auto" else heading
+    for row, training in enumerate(trainings):
         speedup = training.estimate(mode, "run_speedup")
-        if speedup and math.isfinite(speedup.high):
-            reach = [[speedup.value - speedup.low], [speedup.high - speedup.value]]
-            look: dict[str, Any] = {"fmt": "none", "ecolor": MODE_COLOURS[mode], "elinewidth": 1.2, "capsize": 3}
-            axes.errorbar(training.collecting_share, speedup.value, reach, **look)
+        if not speedup or speedup.faults:
+            continue
+        axes.plot(speedup.value, row + lane, _MARKERS[mode], color=colour, markersize=5, label=label, zorder=3)
+        if math.isfinite(speedup.high):
+            axes.hlines(row + lane, speedup.low, speedup.high, color=colour, linewidth=1)
+
+
+def _draw_limits(axes: Axes, trainings: Sequence[Training]) -> None:
+    label = "limit by Amdahl's law if only collecting is divided"
+    for row, training in enumerate(trainings):
+        share = training.collecting_share
+        counts = {cell.workers for mode, cell in training.rows.items() if mode in ROLLOUT_MODES}
+        limits = [1 / (1 - share + share / count) for count in sorted(counts)]
+        axes.vlines(limits, row - 2 * _LANE, row + _LANE, color=BLACK, linewidth=1.4, label=label)
 
 
 def _draw_speedups(trainings: Sequence[Training], workers: list[int], copies_gain: float | None, wide: bool) -> Figure:
     title = f"What {' or '.join(map(str, workers)) or 'no'} workers gain in a whole training"
-    with open_canvas("algorithms-amdahl", (8.0 if wide else PHONE_INCHES, 5.4), title) as canvas:
+    inches = (8.0 if wide else PHONE_INCHES, 1.9 + 0.46 * len(trainings))
+    ordered = sorted(trainings, key=lambda training: -training.collecting_share)
+    with open_canvas("algorithms-amdahl", inches, title) as canvas:
         (axes,) = canvas.panels
-        for training in trainings:
-            speedups = [training.speedup(mode) or math.nan for mode in _MODE_LOOKS]
-            axes.plot([training.collecting_share] * len(speedups), speedups, color=GREY, linewidth=0.6)
-        for mode, look in _MODE_LOOKS.items():
-            timed = [training for training in trainings if training.speedup(mode)]
-            shares = [training.collecting_share for training in timed]
-            speedups = [training.speedup(mode) or math.nan for training in timed]
-            axes.plot(shares, speedups, linestyle="", markersize=7, color=MODE_COLOURS[mode], zorder=3, **look)
-            _draw_intervals(axes, timed, mode)
-        curve = np.linspace(0, 1, 101)
-        for count, dashes in zip(workers, ("-", "-.", ":"), strict=False):
-            limit = f"limit if {count} workers divide only the collecting (Amdahl's law)"
-            colour = MODE_COLOURS["threads"]
-            axes.plot(curve, 1 / (1 - curve + curve / count), dashes, color=colour, linewidth=1.4, label=limit)
-        axes.axhline(1, color=GREY, linewidth=1)
+        for index, mode in enumerate(_MARKERS):
+            _draw_mode(axes, ordered, mode, (index - 1.5) * _LANE)
+        _draw_limits(axes, ordered)
+        axes.axvline(1, color=GREY, linewidth=1)
         if copies_gain:
-            machine = f"what the cores give to separate serial runs of PPO ({copies_gain:.2f})"
-            axes.axhline(copies_gain, color=GREY, linestyle="--", linewidth=1.4, label=machine)
-        axes.set(xlim=(-0.03, 1.15 if wide else 1.25), ylabel="measured speedup over the serial run")
-        axes.set_xlabel("share of the serial run that is spent collecting")
-        axes.set_xticks(np.linspace(0, 1, 6))
-        axes.xaxis.set_major_formatter(PercentFormatter(1))
-        axes.grid(False, axis="x")
-        _draw_names(axes, trainings)
-        note = "The whiskers are 95 % intervals over the launches." if axes.containers else ""
-        canvas.legend(columns=2 if wide else 1, note=note)
-        caption = "Each algorithm trains to its target in each mode. Processes and MPI are in the table."
-        return canvas.figure(caption, "Each algorithm's speedup over its share of collecting, with Amdahl's curve")
+            machine = f"what the cores give to separate runs of PPO ({copies_gain:.2f})"
+            axes.axvline(copies_gain, color=GREY, linestyle="--", linewidth=1.4, label=machine)
+        for row in range(0, len(ordered), 2):
+            axes.axhspan(row - 0.5, row + 0.5, color=GREY, alpha=0.1, linewidth=0)
+        names = [f"{training.algorithm} ({training.collecting_share * 100:.0f} %)" for training in ordered]
+        axes.set_yticks(range(len(ordered)), names)
+        axes.set(ylim=(len(ordered) - 0.5, -0.5), xlabel="speedup over the serial run, with its 95 % interval")
+        axes.set_ylabel("algorithm (share of serial time spent collecting)")
+        axes.grid(False, axis="y")
+        canvas.legend(columns=2 if wide else 1)
+        caption = "Each algorithm trains to its target in each mode. Collecting includes the evaluations."
+        return canvas.figure(caption, "Each algorithm's speedup in each mode, beside the limit by Amdahl's law")
 
 
 def speedup_figure(trainings: Sequence[Training], workers: list[int], copies_gain: float | None) -> Figure:

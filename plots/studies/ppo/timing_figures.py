@@ -73,7 +73,8 @@ def _two_workers_panel(timings: Sequence[Timing], series: _Series, reported: lis
                 lines.append(line_through(name, MODE_COLOURS[mode], {place + shift: point.scaled(scale)}, form, bars=True))
     kinds = [textwrap.fill(TITLES[timing.regime], 10) for timing in timings]
     across = {"xlim": edges, "xticks": range(len(kinds)), "xticklabels": kinds}
-    return Panel(lines, title="2 workers, by kind of step", ylabel=quantity, yscale="log", **across)
+    # With a label of its own, the panel does not share the far longer axis of 16 workers.
+    return Panel(lines, title="2 workers, by kind of step", ylabel=f"{quantity}, 2 workers", yscale="log", **across)
 
 
 def _by_workers(name: str, records: RecordSet, series: _Series, reported: list[Line], quantity: str) -> Figure | None:
