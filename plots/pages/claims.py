@@ -54,6 +54,10 @@ def _cells(material: Material, claim: Judged, group: ClaimGroup) -> tuple[str | 
     return reason, measured
 
 
+def _proposal(claim: Judged, link: Link) -> str:
+    return f"{link} (not measured in this run)" if claim.verdict.kind is Kind.NOT_RUN else link
+
+
 def claim_blocks(material: Material, amendments: Amendments) -> list[Block]:
     links = claim_links(material, amendments)
     grouped: dict[ClaimGroup, list[Judged]] = {group: [] for group in ClaimGroup}
@@ -66,4 +70,4 @@ def claim_blocks(material: Material, amendments: Amendments) -> list[Block]:
         if rows := tuple(Row((links[claim.id], *_cells(material, claim, group))) for claim in grouped[group]):
             blocks.append(Table(f"claims_{group.name.lower()}", title, ("claim", *columns), rows))
     blocks.append(Paragraph("The PPO document also proposes future work, of which it claims nothing:"))
-    return [*blocks, Bullets(tuple(links[claim.id] for claim in grouped[ClaimGroup.PROPOSAL]))]
+    return [*blocks, Bullets(tuple(_proposal(claim, links[claim.id]) for claim in grouped[ClaimGroup.PROPOSAL]))]
