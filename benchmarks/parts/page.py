@@ -263,9 +263,15 @@ def _in_trainings(samples: Samples) -> list[Block]:
             apart[reason or "We have not found the cause."].append(training.part)
     if not lines:
         raise NotMeasuredError
-    near = len(lines) - sum(map(len, apart.values()))
-    answer = f"For {near} of {len(lines)} parts, the benchmark and a training agree within a factor of two."
-    reasons = [Paragraph(f"The times are further apart for {_listed(parts)}. {why}") for why, parts in apart.items()]
+    ratios = sorted((line[-1] for line in lines), key=float)
+    answer = (
+        f"In a training, the parts take {ratios[0]} to {ratios[-1]} times as long as in their benchmarks. "
+        "A second core can at most halve a time, so confirm a gain by timing a whole training."
+    )
+    reasons = [
+        Paragraph(f"The times differ by more than a factor of two for {_listed(parts)}. {why}")
+        for why, parts in apart.items()
+    ]
     method = (
         "A short run of `prl train` follows each benchmark, and `benchmarks/parts/trainings.py` has its options. Each "
         "time is a median. For messages and all-reduce, the benchmark's time is without the writing and reading. A "
@@ -339,14 +345,7 @@ def page(samples: Samples) -> list[Block]:
         origin += f" Other processes took {100 * context['other_load']:.0f} % of the cores,"
         origin += f" and a virtual machine's host {100 * context['steal']:.0f} %."
     blocks: list[Block] = [Heading(1, "What the parts cost"), Paragraph(origin)]
-    if _does_whole_job(samples):
-        checks = (
-            "Rows check their results outside the timing, and fail if the check does. Messages, sums, matrix products "
-            "and the thread team are compared with the right values. Updates, rounds and simulators only show that "
-            "their weights or observations change. The core's peak and the bare Python loops have no check."
-        )
-        blocks.append(Paragraph(checks))
-    elif samples.seconds(rows.message("round_trip", "threads", 1)):
+    if not _does_whole_job(samples) and samples.seconds(rows.message("round_trip", "threads", 1)):
         caveat = (
             "**These samples are from an earlier release.** Its rows neither wrote new input nor read their result, so "
             "they overstate the bandwidth of messages and the lead of shared memory."
@@ -360,4 +359,11 @@ def page(samples: Samples) -> list[Block]:
             blocks += section(samples)
         except NotMeasuredError:
             blocks.append(Paragraph("The benchmarks of this question did not run."))
+    if _does_whole_job(samples):
+        checks = (
+            "Rows check their results outside the timing, and fail if the check does. Messages, sums, matrix products "
+            "and the thread team are compared with the right values. Updates, rounds and simulators only show that "
+            "their weights or observations change. The core's peak and the bare Python loops have no check."
+        )
+        blocks += [Heading(2, "How are the results checked?"), Paragraph(checks)]
     return blocks
