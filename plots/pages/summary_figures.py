@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from statistics import median
 
+from experiments.criteria.quantities import whole_run_seconds
 from experiments.planning.quick import ALGORITHMS_STUDY
 from plots.estimates.measured import Measured
 from plots.pages.answers import amended_counts, decidable_claims, stated_claims
@@ -26,6 +27,17 @@ _ON_THE_PAGE_OF_PARTS = {
 
 def _as_estimates(figures: Mapping[str, float]) -> list[Measured]:
     return [Measured(value, value, value, 1, id=name) for name, value in figures.items()]
+
+
+def _seconds_outside_training(run: Material, mode: str) -> float:
+    """The median seconds that the whole trainings of a mode spent on their start-up and their exit."""
+    seconds = []
+    for cell, records in run.records.runs.items():
+        if re.fullmatch(rf"{ALGORITHMS_STUDY}\.\w+-{mode}-\d+", cell):
+            for record in records.values():
+                training = sum(record["seconds"][phase] for phase in ("collect", "learn", "evaluate"))
+                seconds.append(whole_run_seconds(record) - training)
+    return median(seconds)
 
 
 def figures_of_run(run: Material, amendments: Amendments) -> list[Measured]:
@@ -47,6 +59,7 @@ def figures_of_run(run: Material, amendments: Amendments) -> list[Measured]:
     if widths := [half_width(speedup) for speedup in speedups if speedup.n > 1]:
         figures["launches of a speedup"] = median(speedup.n for speedup in speedups)
         figures["half-width of a speedup"] = median(widths)
+        figures["start-up and exit of MPI"] = _seconds_outside_training(run, "mpi")
     return _as_estimates(figures)
 
 

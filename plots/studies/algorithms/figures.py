@@ -46,7 +46,8 @@ def _draw_mode(axes: Axes, trainings: Sequence[Training], mode: str, lane: float
             continue
         axes.plot(speedup.value, row + lane, _MARKERS[mode], color=colour, markersize=5, label=label, zorder=3)
         if math.isfinite(speedup.high):
-            axes.hlines(row + lane, speedup.low, speedup.high, color=colour, linewidth=1)
+            reach = [[speedup.value - speedup.low], [speedup.high - speedup.value]]
+            axes.errorbar(speedup.value, row + lane, xerr=reach, fmt="none", ecolor=colour, elinewidth=1)
 
 
 def _draw_limits(axes: Axes, trainings: Sequence[Training]) -> None:

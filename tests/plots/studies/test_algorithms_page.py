@@ -138,9 +138,18 @@ def test_the_return_on_fresh_episodes_is_shown_only_for_the_timed_weights(page, 
 
 def test_the_picture_draws_the_intervals_of_the_table(page, monkeypatch):
     drawn = []
-    monkeypatch.setattr(Axes, "errorbar", lambda _, x, y, reach, **__: drawn.append((y - reach[0][0], y + reach[1][0])))
+    monkeypatch.setattr(Axes, "errorbar", lambda _, x, y, xerr, **__: drawn.append((x - xerr[0][0], x + xerr[1][0])))
     _, low, high = map(float, re.findall(r"[\d.]+", row_of(page(), "speedup", "PPO")["threads"])[:3])
     assert pytest.approx((low, high), abs=0.006) in drawn
+
+
+def test_the_picture_has_a_mark_for_each_mode_at_a_height_of_its_own(page, monkeypatch):
+    marks = []
+    monkeypatch.setattr(Axes, "plot", lambda _, x, y, *__, **look: marks.append((x, y)) if "zorder" in look else None)
+    page()
+    assert len({height for _, height in marks}) == len(marks)
+    (row,) = (round(height) for speedup, height in marks if speedup == pytest.approx(0.8))
+    assert [speedup for speedup, height in marks if round(height) == row] == pytest.approx([1.25, 0.8, 1.6, 2])
 
 
 def test_the_names_in_the_picture_keep_their_order_and_their_distance():
