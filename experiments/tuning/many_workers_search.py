@@ -22,7 +22,7 @@ from experiments.running.freshness import record_name, write_whole
 from prl.statistics import bootstrap, interquartile_mean
 
 SEEDS = range(4001, 4009)
-RATES = (0.00002, 0.00005, 0.00012, 0.0003, 0.0008, 0.002, 0.005, 0.012, 0.03)
+RATES = (0.00002, 0.00005, 0.00012, 0.0003, 0.0008, 0.002, 0.005, 0.012, 0.03, 0.08, 0.2)
 BATCHES = (16, 32, 64, 128, 256, 512, 1024, 2048)
 STEPS_OF_AN_ENVIRONMENT = 8  # in each batch of A2C and V-trace
 
