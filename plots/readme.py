@@ -36,7 +36,7 @@ README = ROOT / "README.md"
 _FIGURE = ROOT / "docs/stopwatch.svg"
 REFERENCE = freeze.REFERENCE
 _STOPWATCH = ROOT / "results/reference/stopwatch"
-_ARCHITECTURES = ROOT / "results/reference/architectures"
+_MANY_WORKERS = ROOT / "results/reference/many_workers"
 _ZOO = ROOT / "results/reference/zoo"
 BENCH_SAMPLES = REFERENCE.with_name("bench-amd-epyc-avx2-2-cores")
 COMPARE_SAMPLES = REFERENCE.with_name("compare-amd-epyc-avx2-2-cores")
@@ -106,7 +106,7 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
         _PARTS_PAGE: figures_of_parts(ROOT / _PARTS_PAGE),
         str(REFERENCE.relative_to(ROOT)): [*reference.estimates, *figures_of_run(reference, amendments)],
         str(_ZOO.relative_to(ROOT)): front_page.quotable_figures(_ZOO),
-        str(_ARCHITECTURES.relative_to(ROOT)): gather(_ARCHITECTURES / "records").estimates,
+        str(_MANY_WORKERS.relative_to(ROOT)): gather(_MANY_WORKERS / "records").estimates,
     }
     stopwatch = gather(_STOPWATCH / "records")
     stored[str(_STOPWATCH.relative_to(ROOT))] = stopwatch.estimates

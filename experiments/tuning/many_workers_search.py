@@ -25,6 +25,7 @@ SEEDS = range(4001, 4009)
 RATES = (0.00002, 0.00005, 0.00012, 0.0003, 0.0008, 0.002, 0.005, 0.012, 0.03, 0.08, 0.2)
 BATCHES = (16, 32, 64, 128, 256, 512, 1024, 2048)
 STEPS_OF_AN_ENVIRONMENT = 8  # in each batch of A2C and V-trace
+COLUMNS = ("configuration", "learning_rate", "serial_batch", "chosen", "interquartile_mean", "returns", "commit")
 
 Setting = tuple[float, int]  # the learning rate and the batch
 DEFAULTS: dict[str, Setting] = {"ppo": (0.0008, 256), "actor_critic": (0.002, 128)}
@@ -86,9 +87,10 @@ def main(program: Path, folder: Path) -> None:
     build = describe_build(program)
     folder.mkdir(parents=True, exist_ok=True)
     cells = [cell for cell in built_in_studies()["many_workers"].cells_on(build) if cell.group in DEFAULTS]
+    commit = build.build["commit"]
     with (folder / "search.csv").open("w", buffering=1) as file:
         table = csv.writer(file, lineterminator="\n")
-        table.writerow(("configuration", "learning_rate", "serial_batch", "chosen", "interquartile_mean", "returns"))
+        table.writerow(COLUMNS)
         for workers in (1, 8):
             for cell in (cell for cell in cells if cell.workers == workers):
                 returns = search(cell, build, folder)
@@ -97,7 +99,7 @@ def main(program: Path, folder: Path) -> None:
                     centre = round(bootstrap([values], interquartile_mean).value)
                     batch = setting[1] if workers == 1 else ""
                     by_seed = " ".join(f"{value:.0f}" for value in values)
-                    table.writerow((cell.name, setting[0], batch, setting == winner, centre, by_seed))
+                    table.writerow((cell.name, setting[0], batch, setting == winner, centre, by_seed, commit))
 
 
 if __name__ == "__main__":

@@ -119,7 +119,10 @@ def _figure(panels: dict[str, Lines]) -> Figure:
         for axes, (algorithm, lines) in zip(canvas.panels, panels.items(), strict=True):
             _draw_panel(axes, lines)
             axes.set(title=algorithm, xlabel="workers", ylabel="final return")
-        caption = "Dots are interquartile means over the seeds, and bars are 95 % intervals. The control is grey."
+        caption = (
+            "Dots are interquartile means over the seeds, and bars are 95 % intervals. The control is grey. "
+            "Black dots are serial runs: A3C and its control start from A2C, and IMPALA from V-trace."
+        )
         return canvas.figure(caption, "Each architecture's final return over its number of workers")
 
 

@@ -274,7 +274,7 @@ def test_a_stored_report_links_to_the_studies_that_are_stored_beside_it(referenc
     _, links = stored_study_blocks(reference, REFERENCE / "report.md")
     pages = [REFERENCE / f"{link.page}.md" for link in links.items]
     linked = {page.parent.name for page in pages if page.is_file()}
-    assert linked == {"zoo", "stale_data", "ppo_seeds", "algorithm_seeds", "architectures"}
+    assert linked == {"zoo", "stale_data", "ppo_seeds", "algorithm_seeds", "many_workers"}
     assert stored_study_blocks(reference, tmp_path / "reference/machine/report.md") == []
 
 
