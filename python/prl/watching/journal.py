@@ -161,8 +161,9 @@ class Journal:
             CLOCK.switch(REST)
             self._leave_stepper()
             only_iteration = CLOCK.learned and not self._iterations
-            if only_iteration:
-                self._iterations = 1
+            # No further step ends the last iteration, although its steps are in this entry.
+            if CLOCK.learned:
+                self._iterations += 1
             self._write(self._current, only_iteration, final=True)
 
     def _write(self, stepper: Stepper, ends_iteration: bool, final: bool = False) -> None:
