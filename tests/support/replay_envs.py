@@ -191,15 +191,17 @@ class Deterministic(HardCoded):
 
 
 class Gust(Side):
-    """Has a physics engine, and unseeded noise in each step."""
+    """Has a physics engine, and a wind that no reset calms. Random noise would pass for drift now and then."""
 
     def __init__(self):
         super().__init__()
         importlib.import_module("Box2D")
+        self.wind = 0.0
 
     def step(self, action):
         _, *rest = super().step(action)
-        return np.float32([os.urandom(1)[0] / 16]), *rest
+        self.wind += 1 / 16
+        return np.float32([self.wind]), *rest
 
 
 class LastRow(Gust):
