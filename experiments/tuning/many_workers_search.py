@@ -25,7 +25,7 @@ SEEDS = range(4001, 4009)
 RATES = (0.00002, 0.00005, 0.00012, 0.0003, 0.0008, 0.002, 0.005, 0.012, 0.03, 0.08, 0.2)
 BATCHES = (16, 32, 64, 128, 256, 512, 1024, 2048)
 STEPS_OF_AN_ENVIRONMENT = 8  # in each batch of A2C and V-trace
-COLUMNS = ("configuration", "learning_rate", "serial_batch", "chosen", "interquartile_mean", "returns", "commit")
+COLUMNS = ("configuration", "rate", "serial_batch", "chosen_by_rule", "interquartile_mean", "returns", "commit")
 
 Setting = tuple[float, int]  # the learning rate and the batch
 DEFAULTS: dict[str, Setting] = {"ppo": (0.0008, 256), "actor_critic": (0.002, 128)}

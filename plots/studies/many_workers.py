@@ -14,16 +14,22 @@ from plots.estimates.estimates import Estimates
 from plots.estimates.measured import Measured
 from plots.figures.canvas import open_canvas
 from plots.figures.drawing import BLACK, GREY, PALETTE
+from plots.pages.standard.notes import listed
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Block, Figure
 from plots.render.formats import with_interval
 from plots.studies.algorithms.figures import spread_places
 from plots.verdicts.rules import Rules
 from prl.records import Record
+from prl.statistics import ROUGH
 
 _WORKERS = (1, 2, 8, 16)
 _NAME_GAP = 0.055  # the least distance between two names, as a share of the vertical axis
 _CONTROL = "never synchronise"
+_TOO_FEW_SEEDS = (
+    "This run has too few seeds to tell the architectures apart, which is why its intervals are marked as rough. "
+    "`PROFILE=full` trains twenty, and `results/reference/many_workers/report.md` has such a run."
+)
 _PANELS = {"ppo": "PPO", "actor_critic": "actor-critic"}
 # The row that is the same computation as a row that the study omits. With one worker, that is the serial algorithm.
 _SAME_AS = {
@@ -70,27 +76,32 @@ def _findings(algorithm: str, lines: Lines) -> Iterator[str]:
         if label == _CONTROL:
             continue
         if most.low > serial.high:
-            outcome = "ended above the serial run"
+            outcome = "above the serial run"
         elif most.high >= serial.low:
-            outcome = "were not shown to differ from the serial run"
+            outcome = "not shown to differ from the serial run"
         elif most.low > control.high:
-            outcome = "ended below the serial run, but above the control"
+            outcome = "below the serial run, but above the control"
         else:
-            outcome = "ended below the serial run, and showed no lead over the control"
+            outcome = "below the serial run, and showed no lead over the control"
         outcomes.setdefault(outcome, []).append(label)
     for outcome, labels in outcomes.items():
-        yield f"With {_WORKERS[-1]} workers, these {algorithm} architectures {outcome}: {', '.join(labels)}."
+        verb = "were" if len(labels) > 1 else "was"
+        yield f"With {_WORKERS[-1]} {algorithm} workers, {listed(labels)} {verb} {outcome}."
 
 
 def _ape_x_findings(cell: str, estimates: Estimates) -> Iterator[str]:
     if speedup := estimates.of("many_workers.speedup", cell):
         yield f"On LunarLander, Ape-X took {with_interval(speedup)} times the steps/s of serial DQN."
-    for comparison, goal in (("sooner", "holding the threshold"), ("first_sooner", "first reaching the threshold")):
+    goals = {
+        "sooner": "to hold a return of 200",
+        "first_sooner": "to first reach 200 (a measure that we added after seeing data)",
+    }
+    for comparison, goal in goals.items():
         sooner = estimates.of(f"many_workers.{comparison}", cell)
         if sooner and sooner.unreached:
-            yield f"Too few seeds got as far as {goal} to give a speedup for that."
+            yield f"Too many seeds missed the target to compare the seconds that Ape-X and DQN take {goal}."
         elif sooner:
-            yield f"Its speedup in seconds until {goal} was {with_interval(sooner)}."
+            yield f"In the seconds {goal}, Ape-X had a speedup of {with_interval(sooner)}."
 
 
 def _draw_panel(axes: Axes, lines: Lines) -> None:
@@ -114,7 +125,7 @@ def _draw_panel(axes: Axes, lines: Lines) -> None:
 
 
 def _figure(panels: dict[str, Lines]) -> Figure:
-    title = "Return on HalfCheetah-v5 after a fixed number of steps"
+    title = "Return on HalfCheetah-v5 after a fixed number of steps (each panel has its own number and scale)"
     with open_canvas("many-workers", (5 * len(panels), 4.4), title, ncols=len(panels)) as canvas:
         for axes, (algorithm, lines) in zip(canvas.panels, panels.items(), strict=True):
             _draw_panel(axes, lines)
@@ -134,6 +145,10 @@ def special_blocks(study: Study, documents: Documents, records: RecordSet) -> li
         lines = _lines(group, table, estimates)
         if _CONTROL in lines:
             panels[algorithm] = lines
+    if any(line[-1].confidence == ROUGH for lines in panels.values() for line in lines.values()):
+        sentences.append(_TOO_FEW_SEEDS)
+    else:
+        for algorithm, lines in panels.items():
             sentences += _findings(algorithm, lines)
     for cell in records.runs:
         if cell.startswith("many_workers.replay-apex"):

@@ -113,15 +113,24 @@ def test_the_search_keeps_the_default_against_a_lead_within_the_seeds_scatter():
     assert winner == search.DEFAULTS["ppo"]
 
 
-def test_the_findings_tell_rows_apart_only_where_their_intervals_do_not_overlap():
+def page_with(seeds):
     means = {"ppo-serial": 4000, "ppo-all-reduce-16": 3990, "ppo-hogwild-16": 2000, "ppo-gossip-16": 5000}
     runs = {}
     for name, cell in CELLS.items():
         if cell.group == "ppo":
-            returns = [means.get(name, 0) + 10 * seed for seed in range(20)]
+            returns = [means.get(name, 0) + 10 * seed for seed in range(seeds)]
             runs[cell.name] = {seed: {"final_evaluation": {"mean": value}} for seed, value in enumerate(returns)}
     with mock.patch("matplotlib.figure.Figure.savefig"):
-        answer, figure = special_blocks(STUDY, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
+        return special_blocks(STUDY, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
+
+
+def test_three_seeds_sort_no_architecture():
+    answer, _ = page_with(seeds=3)
+    assert answer.items and not any("Hogwild" in sentence for sentence in answer.items)
+
+
+def test_the_findings_tell_rows_apart_only_where_their_intervals_do_not_overlap():
+    answer, figure = page_with(seeds=20)
 
     def sentence_of(label):
         (sentence,) = (sentence for sentence in answer.items if label in sentence)
