@@ -76,13 +76,13 @@ def _findings(algorithm: str, lines: Lines) -> Iterator[str]:
         if label == _CONTROL:
             continue
         if most.low > serial.high:
-            outcome = "above the serial run"
+            outcome = "above the serial algorithm"
         elif most.high >= serial.low:
-            outcome = "not shown to differ from the serial run"
+            outcome = "not shown to differ from the serial algorithm"
         elif most.low > control.high:
-            outcome = "below the serial run, but above the control"
+            outcome = "below the serial algorithm, but above the control"
         else:
-            outcome = "below the serial run, and showed no lead over the control"
+            outcome = "below the serial algorithm, and showed no lead over the control"
         outcomes.setdefault(outcome, []).append(label)
     for outcome, labels in outcomes.items():
         verb = "were" if len(labels) > 1 else "was"
@@ -91,7 +91,7 @@ def _findings(algorithm: str, lines: Lines) -> Iterator[str]:
 
 def _ape_x_findings(cell: str, estimates: Estimates) -> Iterator[str]:
     if speedup := estimates.of("many_workers.speedup", cell):
-        yield f"On LunarLander, Ape-X took {with_interval(speedup)} times the steps/s of serial DQN."
+        yield f"On LunarLander, Ape-X had {with_interval(speedup)} times the steps/s of serial DQN."
     goals = {
         "sooner": "to hold a return of 200",
         "first_sooner": "to first reach 200 (a measure that we added after seeing data)",
@@ -125,13 +125,13 @@ def _draw_panel(axes: Axes, lines: Lines) -> None:
 
 
 def _figure(panels: dict[str, Lines]) -> Figure:
-    title = "Return on HalfCheetah-v5 after a fixed number of steps (each panel has its own number and scale)"
+    title = "Return on HalfCheetah-v5 after a fixed number of steps (steps and scale differ between the panels)"
     with open_canvas("many-workers", (5 * len(panels), 4.4), title, ncols=len(panels)) as canvas:
         for axes, (algorithm, lines) in zip(canvas.panels, panels.items(), strict=True):
             _draw_panel(axes, lines)
             axes.set(title=algorithm, xlabel="workers", ylabel="final return")
         caption = (
-            "Dots are interquartile means over the seeds, and bars are 95 % intervals. The control is grey. "
+            "Dots are interquartile means over the seeds, and bars are 95 % intervals. The control never synchronises. "
             "Black dots are serial runs: A3C and its control start from A2C, and IMPALA from V-trace."
         )
         return canvas.figure(caption, "Each architecture's final return over its number of workers")
