@@ -30,7 +30,16 @@ class SideFailedError(BenchmarkError):
 
 
 def _command(row: Benchmark, options: Sequence[str], output: Path) -> list[str]:
-    return [word.replace(OUTPUT, str(output)) for word in launch_command([row], options)]
+    """Starts the program through a link beside `output`, so that both sides' command lines are equally long.
+
+    A program copies its arguments to the heap, where their length moves its buffers. That alone can cost a quarter.
+    """
+    program = row.program.resolve()
+    link = output.with_suffix(".links") / program.name
+    link.parent.mkdir()
+    link.symlink_to(program)
+    words = [str(link) if word == str(program) else word for word in launch_command([row], options)]
+    return [word.replace(OUTPUT, str(output)) for word in words]
 
 
 def _document(side: str, folder: Path) -> dict[str, Any]:

@@ -53,6 +53,19 @@ def test_both_sides_of_a_duet_get_one_cpu_and_a_failure_names_its_side(tmp_path)
         assert failure.value.side == side
 
 
+def test_both_sides_get_equally_long_command_lines(tmp_path):
+    rows = {}
+    for side, folder in zip(SIDES, ("build/regress/base/build", "build"), strict=True):
+        program = tmp_path / folder / "toy"
+        program.parent.mkdir(parents=True, exist_ok=True)
+        result = '{"benchmarks": [{"run_type": "iteration", "real_time": %d}]}'
+        program.write_text(f"""#!/bin/sh\nline="$0 $*"\nprintf '{result}' ${{#line}} >"${{2#*=}}"\n""")
+        program.chmod(0o755)
+        rows[side] = Benchmark(program, "a")
+    lengths = run_duet(rows, OPTIONS, max(os.sched_getaffinity(0)), HANG_SECONDS)
+    assert lengths["base"][0]["real_time"] == lengths["head"][0]["real_time"]
+
+
 def wall_per_cpu(row, **reported):
     """Of a real launch, as if its repetitions had reported these times."""
     watch = waiting.WaitingWatch(HANG_SECONDS)
