@@ -132,6 +132,16 @@ def test_the_ids_of_clip_paths_do_not_depend_on_matplotlibs_hash():
     assert re.findall(rb"url\(#(\w+)", first) == re.findall(rb'id="(\w+)', first)
 
 
+def test_a_compact_figure_still_defines_each_glyph_and_marker_that_it_uses():
+    dots = [Dot("DejaVuSans-13", Estimate(1.5, 1.4, 1.6, 5))]
+    svg = dots_figure("dots", {("first", ""): dots}, "speedup", "", "").svg
+    used = set(re.findall(rb'xlink:href="#([^"]+)', svg))
+    defined = re.findall(rb' id="([^"]+)', svg)
+    assert used and used <= set(defined)
+    assert len(defined) == len(set(defined))
+    assert b"<!-- DejaVuSans-13 -->" in svg
+
+
 def test_a_built_in_studys_page_has_the_usual_names_and_its_csv_files_keep_theirs():
     with unpacked(REFERENCE / "records") as records:
         material = gather(records, only=["whole_training"])
