@@ -85,6 +85,14 @@ def with_short_curves(record: dict[str, Any]) -> dict[str, Any]:
     return copy
 
 
+def without_episodes(record: dict[str, Any]) -> dict[str, Any]:
+    """No report reads the return of each final episode. Their mean and its standard error stay."""
+    evaluation = record.get("final_evaluation") or {}
+    if "returns" not in evaluation:
+        return record
+    return {**record, "final_evaluation": {**evaluation, "returns": []}}
+
+
 def evaluations_only(record: dict[str, Any]) -> dict[str, Any]:
     """A training's totals and evaluated returns. Only a timed run, which has a wall time or turns, keeps their seconds."""
     if record.get("kind") != "train":
@@ -152,6 +160,8 @@ def main(arguments: list[str] | None = None) -> int:
                         help=f"in these studies, runs of over {_MOST_ROUNDS} rounds keep only totals and evaluated rounds")
     parser.add_argument("--short-curves", action="store_true",
                         help=f"keep {_DIGITS} significant digits of curves and rounds' times, and no diagnostics")
+    parser.add_argument("--no-episodes", action="store_true",
+                        help="keep the final evaluation's mean and standard error, but not each episode's return")
     parser.add_argument("--only", metavar="STUDY", help="copy this study alone")
     parser.add_argument("--evaluations-only", action="store_true",
                         help="keep only totals and evaluated returns, which is all that learning_at_scale reads")
@@ -192,6 +202,8 @@ def main(arguments: list[str] | None = None) -> int:
             copy = evaluations_only(copy)
         if options.short_curves:
             copy = with_short_curves(copy)
+        if options.no_episodes:
+            copy = without_episodes(copy)
         # The report reads gpu.sh's document as plain JSON.
         by_study.setdefault(study, {})[name] = (json.dumps(copy) if name == gpu.FILE_NAME else compact(copy)) + "\n"
     options.output.mkdir(parents=True, exist_ok=True)

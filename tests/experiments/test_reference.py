@@ -80,3 +80,15 @@ def test_short_curves_keep_five_digits_and_leave_counts_and_totals_exact(tmp_pat
         "seconds": {"total": 2 / 3, "rounds": [{"total": 0.66667}]},
         "diagnostics": [],
     }
+
+
+def test_no_episodes_keeps_the_final_evaluations_mean_and_count(tmp_path):
+    evaluation = {"episodes": 2, "mean": 1.5, "standard_error": 0.5, "returns": [1.0, 2.0]}
+    plan = {"kind": "plan", "schema_version": 1, "optimum": "", "cells": {"a": {"study": "a"}}}
+    plan["runs"] = [{"cell": "a", "record": "a.json"}, {"cell": "a", "record": "b.json"}]
+    (tmp_path / "a.json").write_text(json.dumps({"final_evaluation": evaluation}))
+    (tmp_path / "b.json").write_text(json.dumps({"final_evaluation": None}))
+    (tmp_path / "plan.json").write_text(json.dumps(plan))
+    assert reference.main(["--records", str(tmp_path), "--output", str(tmp_path / "kept"), "--no-episodes"]) == 0
+    assert read_with_tables((tmp_path / "kept/a.json").read_text())["final_evaluation"] == evaluation | {"returns": []}
+    assert read_with_tables((tmp_path / "kept/b.json").read_text()) == {"final_evaluation": None}
