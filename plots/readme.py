@@ -39,7 +39,8 @@ _STOPWATCH = ROOT / "results/reference/stopwatch"
 _MANY_WORKERS = ROOT / "results/reference/many_workers"
 _ZOO = ROOT / "results/reference/zoo"
 BENCH_SAMPLES = REFERENCE.with_name("bench-amd-epyc-avx2-2-cores")
-COMPARE_SAMPLES = REFERENCE.with_name("compare-amd-epyc-avx2-2-cores")
+# The folder is named after the machine that measured the libraries last.
+COMPARE_SAMPLES = next(REFERENCE.parent.glob("compare-*"), REFERENCE.with_name("compare-MACHINE"))
 _ADVICE = BENCH_SAMPLES / "advice-example.json"
 _PARTS_PAGE = "docs/benchmark-results.md"
 

@@ -19,10 +19,11 @@ _TABLES = {
     ClaimGroup.NOT_TESTABLE: ("Not testable on this machine", "reason", "measured in its place"),
 }
 _LEGEND = (
-    "A speedup from steps that sleep decides no claim. An 'emulated' verdict rests on an emulated slow link or slow "
-    "worker, and another run may change a 'close' one. The mark ‡ says that we changed a criterion or setting "
-    "after seeing data, and ¶ that another CPU gave another verdict. A return is held once five evaluations in a row "
-    "reach it. The target of CartPole-v1 is 475, and that of Pendulum-v1 is -200."
+    "A 'listing' is code that a document shows. Bold figures decide a verdict. A speedup from steps that sleep decides "
+    "no claim, unless the claim is about a slow link or a slow worker, and the verdict is then marked 'emulated'. "
+    "Another run may change a verdict that is marked 'close'. The mark ‡ says that we changed a criterion or setting "
+    "after seeing data, and ¶ that another CPU gave another verdict. The target return of CartPole-v1 is 475, and "
+    "that of Pendulum-v1 is -200."
 )
 
 
@@ -65,9 +66,9 @@ def claim_blocks(material: Material, amendments: Amendments) -> list[Block]:
         grouped[group_of(claim, material.experiments[claim.id])].append(claim)
     names = ", ".join(f"{name} ({document})" for document, name in sorted(material.documents.names.items()))
     blocks: list[Block] = [Heading(2, "Claims"), Paragraph(f"The documents are: {names}. {_LEGEND}")]
-    blocks.append(Paragraph(Link("The page of amendments has the earlier criteria and the other CPUs.", "amendments")))
+    blocks.append(Paragraph(Link("Another page has the earlier criteria, and other CPUs' verdicts.", "amendments")))
     for group, (title, *columns) in _TABLES.items():
         if rows := tuple(Row((links[claim.id], *_cells(material, claim, group))) for claim in grouped[group]):
             blocks.append(Table(f"claims_{group.name.lower()}", title, ("claim", *columns), rows))
-    blocks.append(Paragraph("The PPO document also proposes future work, of which it claims nothing:"))
+    blocks.append(Paragraph("The PPO document also proposes future work, which gets no verdict:"))
     return [*blocks, Bullets(tuple(_proposal(claim, links[claim.id]) for claim in grouped[ClaimGroup.PROPOSAL]))]

@@ -34,7 +34,7 @@ _KNOWN_LIBRARIES = ("Stable-Baselines3", "CleanRL")
 _ONLY_IN_THE_REPORT = ("steps/s,", "ms, Ray with", "% of a round,", "seeds of prl", "verdict", "reason")
 _SOURCES = {"PyTorch": "our reconstruction", "Ray": "our reconstruction"}
 _TRANSFERS = {
-    "policy weight synchronisation": "weights, sent to each worker",
+    "policy weight synchronisation": "weights, sent to all workers one by one",
     "weights through the object store": "weights, through `ray.put`",
     "trajectory transfer": "trajectories, as arrays",
     "trajectories as lists": "trajectories, as lists",
@@ -42,13 +42,14 @@ _TRANSFERS = {
 _TITLES = {
     "speedup": "Speedup of PPO over one process",
     "convergence": "Convergence: steps to a return of -200",
-    "communication": "Communication: milliseconds in each training iteration, with 8 workers assumed",
+    "communication": "Communication: milliseconds in a training iteration, with 8 workers (assumed for the document)",
 }
 _ESTIMATORS = (
-    "prl has the median steps until five evaluations in a row reach it, and the interquartile mean of the final returns"
+    "prl's columns are the median steps until five evaluations in a row reach -200, and the interquartile mean of the "
+    "final returns"
 )
 _ROWS_ONLY_IN_THE_REPORT = {"speedup": "single-process PPO", "communication": "together"}
-_SHORT_HEADINGS = {"serial seconds": "serial, s", "time spent collecting": "collecting and evaluating"}
+_SHORT_HEADINGS = {"serial seconds": "serial, s", "time spent collecting": "time in rollouts and evaluations"}
 _SOURCE_LINK = re.compile(r"^\| \[([\w-]+)\]\(\.\./(\S+)\)", re.MULTILINE)
 _SEED_ROWS = ("serial", "all-reduce", "Stable-Baselines3")
 
@@ -157,7 +158,7 @@ def timed_table(answered: Answered, run: Material) -> Table:
     table = document_table(answered.table)
     if answered.regime != "wait" or table.id not in _TITLES:
         return table
-    conditions = f"Our workers share {run.records.usable_cores} cores, and our steps sleep"
+    conditions = f"Both of our programs have {run.records.usable_cores} cores, and their steps sleep"
     if not answered.with_real_steps:
         return replace(table, title=f"{table.title}. {conditions}")
     real_steps = Row(tuple(map(_bare, answered.with_real_steps)))

@@ -18,7 +18,10 @@ from plots.verdicts.material import Material
 
 THREE_TABLES = ("Speedup", "Convergence", "Communication")
 _FIRST_ON_THE_PAGE = ("Speedup", "Scaling")
-_READING = "'Reported' figures are the documents'. A round is one training iteration."
+_READING = (
+    "'Reported' figures come from a source document. One of these, the PPO document, measures PPO with Ray. A round is "
+    "one training iteration. Emulated steps are steps of the environment with an added delay, such as a sleep."
+)
 
 
 def answered_tables_of(material: Material, study: str) -> list[Answered]:

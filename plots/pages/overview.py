@@ -116,8 +116,8 @@ def overview_blocks(material: Material, amendments: Amendments, figures: Mapping
         Heading(1, TITLE),
         Paragraph(
             f"The prl suite timed parallel modes on {machine}, with profile {literal(records.profile['name'])}, and "
-            "examined five source documents on parallel RL. Brackets hold 95 % intervals, and emulated steps have an "
-            "added delay."
+            "examined five source documents on parallel RL. Brackets hold 95 % intervals, and 'rough' ones rest on "
+            "few independent timings. A training holds a return once five evaluations in a row reach it."
         ),
         *earlier_release(material),
         Heading(2, "Whole trainings in each parallel mode"),

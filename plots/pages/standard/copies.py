@@ -44,4 +44,4 @@ def sentences(group: Group, brief: bool = False) -> Iterator[str]:
         yield f"{text}."
         return
     pace = hundredths_with_interval(slowest)
-    yield f"{text}. Had all waited for the slowest one, as a synchronous mode must, it would have been {pace}."
+    yield f"{text}. By the slowest run's time, which a synchronous mode must wait for, it was {pace}."

@@ -199,7 +199,7 @@ def fastest_sentences(group: Group) -> Iterator[str]:
     best, *others = ranked
     options = group.records.plan["cells"][best.name]["options"]
     words = " ".join(f"--{name} {options[name]}" for name in ("collect", "workers", "device") if name in options)
-    cause = ", which also divides the learning" if best.configuration["learner_threads"] > 1 else ""
+    cause = ", which also parallelises gradient steps" if best.configuration["learner_threads"] > 1 else ""
     yield f"**Fastest: {literal(words) or 'the serial run'}**{cause}."
     if close := [literal(cell.label) for cell in others if seconds_of(cell) < (1 + _NOISE) * seconds_of(best)]:
         yield f"Its lead over {listed(close)} is below {percent(_NOISE, 1)}, which may be noise."

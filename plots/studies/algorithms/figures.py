@@ -39,7 +39,7 @@ def spread_places(places: Sequence[float], gap: float) -> list[float]:
 def _draw_mode(axes: Axes, trainings: Sequence[Training], mode: str, lane: float) -> None:
     heading = MODE_HEADINGS[mode]
     colour = MODE_COLOURS[heading]
-    label = "auto, which also divides the learning" if mode == "auto" else heading
+    label = "auto, which also parallelises gradient steps" if mode == "auto" else heading
     for row, training in enumerate(trainings):
         speedup = training.estimate(mode, "run_speedup")
         if not speedup or speedup.faults:
@@ -51,7 +51,7 @@ def _draw_mode(axes: Axes, trainings: Sequence[Training], mode: str, lane: float
 
 
 def _draw_limits(axes: Axes, trainings: Sequence[Training]) -> None:
-    label = "limit by Amdahl's law if only collecting is divided"
+    label = "limit by Amdahl's law if only collecting is parallel"
     for row, training in enumerate(trainings):
         share = training.collecting_share
         counts = {cell.workers for mode, cell in training.rows.items() if mode in ROLLOUT_MODES}

@@ -43,7 +43,7 @@ def curves_over_steps(experiment: Experiment, records: RecordSet, documents: Doc
     if learning.optimum:
         lines.append(Line("best possible mean return", BLACK, [0, last], [learning.optimum["mean_return"]] * 2, ":"))
     panel = Panel(lines, threshold, xlabel="environment steps (thousands)", ylabel=_RETURN, xlim=(0, None))
-    caption = f"{_READING} All modes with equal environments follow one curve."
+    caption = f"{_READING} Modes with equally many environments share one curve."
     return lines_figure("learning-over-steps", "", [panel], caption, "Return over steps", narrow=True)
 
 

@@ -37,7 +37,7 @@ _SPEED_TABLES = {
 }
 _PROGRAMS = Paragraph(
     "'PyTorch' is our reconstruction of the PPO document's program. Its distributed PPO has Ray actors, and its "
-    "parallel PPO has Gymnasium's `AsyncVectorEnv`."
+    "parallel PPO has Gymnasium's `AsyncVectorEnv`, whose workers only step the environments."
 )
 _SHARES = {
     Kind.EXCEEDED: "Ray's share of a round is lower than reported",
@@ -124,7 +124,7 @@ def speeds(experiments: Experiments, documents: Documents, records: RecordSet, n
     texts = 1 if name == "speed" else 0
     title += f", with {_steps_text(records, timing.regime)}"
     if name == "speed":
-        title += "; in prl, parallel PPO's workers also choose actions, as in distributed PPO"
+        title += "; prl's workers run the policy in both parallel and distributed PPO"
     table = document_table(identity, title, rows, texts)
     answer = speedup_answer(timing, theirs[-1]["workers"], theirs[-1]["speedup"])
     answered = Answered(heading, answer, with_hosts(table, hosts, texts + 1, _HOSTS), figures, regime=timing.regime)

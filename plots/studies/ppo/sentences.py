@@ -45,8 +45,9 @@ def speedup_limit(timing: Timing, workers: int) -> str:
         if not any("gpu" in run for run in runs):
             causes.append("it learns on a CPU")
         if causes:
-            sentences.append(f"In the table, our reconstruction loses speed because {' and '.join(causes)}.")
+            sentences.append(f"Our reconstruction loses speed in the table because {' and '.join(causes)}.")
     if timing.regime != "as_is":
+        sentences.append("Each program's delay slows one process to about the reported steps/s.")
         sentences.append("Nearly all of prl's time is the delay added to its steps, which raises its speedups.")
     return " ".join(sentences)
 
@@ -86,11 +87,12 @@ def relapse_sentence(ends: list[Measured | None], target: float) -> str:
     """`ends` has each configuration's share of seeds whose final policy reaches the target."""
     shares = [share for share in ends if share]
     below = sum(round((1 - share.value) * share.n) for share in shares)
-    return f"Of these {sum(share.n for share in shares)} runs, {below} ended below {target:g}." if shares else ""
+    runs = sum(share.n for share in shares)
+    return f"A return can fall again, and {below} of prl's {runs} runs ended below {target:g}." if shares else ""
 
 
 def convergence_limit(saving: Estimate | None) -> str:
-    text = "The result holds for our choice of the settings that the document leaves open."
+    text = "We chose the settings that the document leaves open, and other settings may give another result."
     if saving := sound(saving):
         steps = inline(whole(saving.value), whole_interval(saving))
         own = f"The mean saving of the table's {saving.n} seeds is {steps} steps"
@@ -109,7 +111,7 @@ def communication_finding(times: list[Comparison], as_lists: Estimate | None) ->
     text = (
         f"The PPO document reports {tenths(weights.document)} ms to send the weights and "
         f"{tenths(trajectories.document)} ms to send the trajectories. It does not say how it sends either. Here Ray "
-        f"sends the weights to each actor in {inline_cell(weights.design, 2)} ms"
+        f"sends the weights to all actors one by one in {inline_cell(weights.design, 2)} ms"
     )
     if sound(weights.put):
         text += f", or through its object store in {inline_cell(weights.put, 2)} ms"
@@ -123,5 +125,5 @@ def communication_limit(documents: Documents, workers: int) -> str:
     taken, ideal, stated = loss_against_ideal(documents, workers)
     return (
         f"The document used other hardware, and names no number of workers. If it had {workers}, as we assume, its "
-        f"communication explains {percent(stated / (taken - ideal))} of the loss against ideal scaling."
+        f"communication explains {percent(stated / (taken - ideal))} of its gap to ideal scaling."
     )

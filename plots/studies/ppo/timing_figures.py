@@ -20,7 +20,7 @@ from plots.tables.host_column import hosts_suffix
 
 TITLES = {"as_is": "native cost", "busy": "emulated CPU-bound steps", "wait": "emulated blocking steps"}
 _CAPTION = (
-    "Bars are 95 % intervals on a logarithmic scale. More workers than cores are shown only where steps block. "
+    "Bars are 95 % intervals, and the axis is logarithmic. Workers outnumber the cores only where steps sleep. "
     "Points are shifted slightly sideways."
 )
 _PHASES = ("collect", "learn", "wait", "transfer")

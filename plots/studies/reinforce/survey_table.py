@@ -14,7 +14,10 @@ from plots.tables.document_table import Answered, Cells, answer_sentence, docume
 from plots.verdicts import Kind
 from plots.verdicts.rules import initial_weights_note
 
-_TITLE = "REINFORCE on CartPole-v1, mean return of the last epoch; both rows of prl show the same serial runs"
+_TITLE = (
+    "REINFORCE on CartPole-v1, mean return of the last epoch; both rows of prl show the same serial runs, which its "
+    "processes repeat bit for bit"
+)
 _CAPPED = "the return of prl is higher than reported, but within 10 % of it if episodes end after 200 steps"
 
 
