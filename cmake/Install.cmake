@@ -23,7 +23,7 @@ if(SKBUILD)
   # The study `workers` times this network.
   install(FILES examples/my_net.py DESTINATION lib/examples)
   # The quick profile's page shows this run's timings beside the user's.
-  install(FILES results/machines/amd-epyc-avx2-2-cores.tar.xz DESTINATION lib/results/machines)
+  install(FILES results/machines/amd-epyc-avx-512-2-cores.tar.xz DESTINATION lib/results/machines)
   # Every convergence table begins with the result of these seeds.
   install(DIRECTORY results/reference/ppo_seeds/records DESTINATION lib/results/reference/ppo_seeds)
   # A report names the claims that got another verdict on one of these CPUs.

@@ -38,7 +38,7 @@ from prl.modes import with_usual_spelling
 
 TITLE = "Parallel reinforcement learning: the quick profile"
 SECOND_TITLE = "The quick profile: more modes, tasks and tables"
-REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "amd-epyc-avx2-2-cores.tar.xz"
+REFERENCE = Path(__file__).resolve().parents[2] / "results" / "machines" / "amd-epyc-avx-512-2-cores.tar.xz"
 _STUDIES = (TABLES_STUDY, GRID_STUDY, STOPWATCH_STUDY)
 _PARTS = {
     "wait": "the PPO document's timings",
