@@ -19,8 +19,8 @@ _TABLES = {
     ClaimGroup.NOT_TESTABLE: ("Not testable on this machine", "reason", "measured in its place"),
 }
 _LEGEND = (
-    "A 'listing' is code that a document shows. Bold figures decide a verdict. A speedup from steps that sleep decides "
-    "no claim, unless the claim is about a slow link or a slow worker, and the verdict is then marked 'emulated'. "
+    "A 'listing' is code that a document shows. Bold figures decide a verdict. Timings with added delays decide only "
+    "claims about a slow link or a slow worker. Those verdicts are marked 'emulated'. "
     "Another run may change a verdict that is marked 'close'. The mark ‡ says that we changed a criterion or setting "
     "after seeing data, and ¶ that another CPU gave another verdict. The target return of CartPole-v1 is 475, and "
     "that of Pendulum-v1 is -200."

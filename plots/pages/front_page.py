@@ -158,7 +158,7 @@ def timed_table(answered: Answered, run: Material) -> Table:
     table = document_table(answered.table)
     if answered.regime != "wait" or table.id not in _TITLES:
         return table
-    conditions = f"Both of our programs have {run.records.usable_cores} cores, and their steps sleep"
+    conditions = f"We used {run.records.usable_cores} cores, and added a sleep to each step"
     if not answered.with_real_steps:
         return replace(table, title=f"{table.title}. {conditions}")
     real_steps = Row(tuple(map(_bare, answered.with_real_steps)))

@@ -290,7 +290,7 @@ def test_the_reference_is_from_one_clean_commit_and_its_pages_name_whichever_che
 def test_the_kept_results_stay_within_15_megabytes():
     skip_without_commit()
     kept = subprocess.check_output(["git", "ls-files", "-co", "--exclude-standard", "results"], cwd=ROOT, text=True)
-    assert 0 < sum((ROOT / name).stat().st_size for name in kept.splitlines()) <= 15e6
+    assert 0 < sum((ROOT / name).stat().st_size for name in kept.splitlines()) <= 13e6
 
 
 def test_amendments_name_experiments_and_judge_those_of_41c9800a_again(amendments):

@@ -44,4 +44,4 @@ def sentences(group: Group, brief: bool = False) -> Iterator[str]:
         yield f"{text}."
         return
     pace = hundredths_with_interval(slowest)
-    yield f"{text}. By the slowest run's time, which a synchronous mode must wait for, it was {pace}."
+    yield f"{text}. Timed until the last one ends, as in a synchronous mode, their speedup was {pace}."

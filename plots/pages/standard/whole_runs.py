@@ -216,7 +216,7 @@ def row_remarks(group: Group) -> Iterator[str]:
         yield f"Not timed: {literal(listed(absent))}."
     same = [cell for cell in group.measured if not _has_other_weights(group, cell)]
     if baseline.runs and len(same) > 1:
-        yield f"The weights of {len(same)} modes are bitwise the same: {literal(min(_digests(baseline)))}."
+        yield f"The weights of {len(same)} rows are bitwise the same: {literal(min(_digests(baseline)))}."
 
 
 def gpu_sentences(group: Group) -> Iterator[str]:

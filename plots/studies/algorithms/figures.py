@@ -51,7 +51,7 @@ def _draw_mode(axes: Axes, trainings: Sequence[Training], mode: str, lane: float
 
 
 def _draw_limits(axes: Axes, trainings: Sequence[Training]) -> None:
-    label = "limit by Amdahl's law if only collecting is parallel"
+    label = "limit by Amdahl's law if only that share is parallel"
     for row, training in enumerate(trainings):
         share = training.collecting_share
         counts = {cell.workers for mode, cell in training.rows.items() if mode in ROLLOUT_MODES}
@@ -70,14 +70,14 @@ def _draw_speedups(trainings: Sequence[Training], workers: list[int], copies_gai
         _draw_limits(axes, ordered)
         axes.axvline(1, color=GREY, linewidth=1)
         if copies_gain:
-            machine = f"what the cores give to separate runs of PPO ({copies_gain:.2f})"
+            machine = f"speedup of independent serial runs of PPO ({copies_gain:.2f})"
             axes.axvline(copies_gain, color=GREY, linestyle="--", linewidth=1.4, label=machine)
         for row in range(0, len(ordered), 2):
             axes.axhspan(row - 0.5, row + 0.5, color=GREY, alpha=0.1, linewidth=0)
         names = [f"{training.algorithm} ({training.collecting_share * 100:.0f} %)" for training in ordered]
         axes.set_yticks(range(len(ordered)), names)
         axes.set(ylim=(len(ordered) - 0.5, -0.5), xlabel="speedup over the serial run, with its 95 % interval")
-        axes.set_ylabel("algorithm (share of serial time spent collecting)")
+        axes.set_ylabel("algorithm (share of serial time in rollouts and evaluations)")
         axes.grid(False, axis="y")
         canvas.legend(columns=2 if wide else 1)
         caption = "Each algorithm trains to its target in each mode. Collecting includes the evaluations."

@@ -20,7 +20,7 @@ from plots.studies.ppo.subjects import summary_row
 from plots.studies.ppo.timing import Timing, rate, round_seconds
 from plots.verdicts import NO_FIGURE, Kind, Verdict, judge_figure
 
-WITHIN_SEEDS = Verdict(Kind.NOT_COMPARABLE, "the reported steps lie within the spread of single seeds")
+WITHIN_SEEDS = Verdict(Kind.NOT_COMPARABLE, "single seeds come within one evaluation of the reported steps")
 SMALL_SAMPLE = Verdict(Kind.NOT_COMPARABLE, "the reported return is above the best possible mean")
 
 

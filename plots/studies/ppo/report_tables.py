@@ -195,7 +195,8 @@ def convergence(experiments: Experiments, documents: Documents, records: RecordS
     limit = f"{sentences.relapse_sentence(ends, target)} {sentences.convergence_limit(saving)}".strip()
     if all(map(learning.seeds, _DEFAULT_WEIGHTS)):
         one, four = (inline(*learning.steps_cells(cell, target, HELD)[:2]) for cell in _DEFAULT_WEIGHTS)
-        limit += f" From PyTorch's default weights, one environment needed {one} steps, and four needed {four}."
+        limit += f" With PyTorch's initialisation in place of our orthogonal one, one environment needed {one} steps,"
+        limit += f" and four needed {four}."
     return Answered("Convergence", answer, table, figures, drawing="learning-over-steps", finding=finding, limit=limit)
 
 

@@ -39,13 +39,13 @@ def real_steps_sentence(timing: Timing) -> str:
 def speedup_limit(timing: Timing, workers: int) -> str:
     sentences = []
     if runs := timing.seeds(f"torch-ray-{workers}"):
-        causes = []
+        differences = []
         if workers > timing.records.usable_cores:
-            causes.append(f"its {workers} workers outnumber the cores")
+            differences.append(f"its {workers} workers outnumber the cores")
         if not any("gpu" in run for run in runs):
-            causes.append("it learns on a CPU")
-        if causes:
-            sentences.append(f"Our reconstruction loses speed in the table because {' and '.join(causes)}.")
+            differences.append("it learns on a CPU")
+        if differences:
+            sentences.append(f"Our reconstruction differs from the document's set-up: {' and '.join(differences)}.")
     if timing.regime != "as_is":
         sentences.append("Each program's delay slows one process to about the reported steps/s.")
         sentences.append("Nearly all of prl's time is the delay added to its steps, which raises its speedups.")

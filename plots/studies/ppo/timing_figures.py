@@ -21,7 +21,7 @@ from plots.tables.host_column import hosts_suffix
 TITLES = {"as_is": "native cost", "busy": "emulated CPU-bound steps", "wait": "emulated blocking steps"}
 _CAPTION = (
     "Bars are 95 % intervals, and the axis is logarithmic. Workers outnumber the cores only where steps sleep. "
-    "Points are shifted slightly sideways."
+    "Blocking steps sleep, and CPU-bound steps compute. Points are shifted slightly sideways."
 )
 _PHASES = ("collect", "learn", "wait", "transfer")
 _WORKERS = (2, 4, 8, 16)
