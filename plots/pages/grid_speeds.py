@@ -29,7 +29,7 @@ def _label(grid: Grid, mode: str) -> str:
 
 
 def _mean_speed(records: RecordSet, cell: str) -> float:
-    """The mean steps/s. It is geometric like a speedup, so that it equals the serial speed times the speedup."""
+    """The mean steps/s. It is geometric, like a speedup."""
     return geometric_mean(run["steps_per_second"] for run in records.runs[cell].values())
 
 
@@ -65,7 +65,8 @@ def _table(grid: Grid, records: RecordSet, has_intervals: bool) -> Table:
         rows.append(Row((_label(grid, mode), *cells), measured=bool(by_task)))
         for task, speedup in by_task.items():
             if not speedup.faults:
-                data.append({"task": task, "mode": mode, "steps_per_second": _mean_speed(records, speedup.subject)})
+                # A mode's own mean would include the machine's drift, if the serial run has more launches.
+                data.append({"task": task, "mode": mode, "steps_per_second": serial_speeds[task] * speedup.value})
     title = f"Speedup of {grid.workers} workers over the serial run's steps/s, without start-up or evaluations"
     if has_intervals:
         title += ". Each task's highest is bold, even where intervals overlap"
