@@ -32,7 +32,7 @@ EXPERIMENTS, DOCUMENTS = load_experiments(), load_documents()
 
 
 def verdicts_of(table):
-    return [row.cells[-2 if table.columns[-1] == "reason" else -1] for row in table.rows]
+    return [row.cells[table.columns.index("reason") - 1 if "reason" in table.columns else -1] for row in table.rows]
 
 
 @pytest.fixture(scope="module")
@@ -75,7 +75,8 @@ def test_titles_name_each_programs_step_cost_and_the_workers_that_communicate(ma
         cost = f"{1e3 * material.records.calibration[key]:.2f} ms"
         assert cost in speed.table.title and cost in scaling.table.title
     assert "8 workers" in communication.table.title and "emulated" in communication.table.title
-    assert communication.table.rows[2].cells[-3].figure in communication.answer
+    share = communication.table.columns.index("% of a round, prl")
+    assert communication.table.rows[2].cells[share].figure in communication.answer
 
 
 @pytest.mark.parametrize(("timed", "has_one_clock"), [(("mpi-8", "torch-ray-8"), True), (("mpi-8",), False)])

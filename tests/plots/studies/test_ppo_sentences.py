@@ -51,7 +51,7 @@ def test_lists_of_small_arrays_get_a_row_and_a_figure_in_the_answer(reference_re
         run["communication"]["trajectories"]["transfer_seconds"] = 0.777 * run["counts"]["rounds"]
     records = replace(reference_records, runs=reference_records.runs | {"wait.torch-ray-lists-8": launches})
     answered = report_tables.communication(EXPERIMENTS, DOCUMENTS, records)
-    row = answered.table.rows[-1]
+    (row,) = (row for row in answered.table.rows if "lists" in row.cells[0])
     assert row.measured and row.cells[1] == "132.7" and row.cells[2].figure == "777"
     assert row.cells[2] in answered.finding
 
