@@ -21,8 +21,9 @@ sys.path.insert(0, str(ROOT / "tests" / "support"))
 # The stand-in for the runner starts with `env python3`: this one, without whatever finds others.
 os.environ["PATH"] = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
 # Inside a Slurm job the tests stay on this host, and plan for it alone.
+# In a git hook, GIT_DIR and GIT_INDEX_FILE would redirect the commands for the tests' own repositories to the user's.
 for name in list(os.environ):
-    if name.startswith(("SLURM", "PMI_", "PMIX_")):
+    if name.startswith(("SLURM", "PMI_", "PMIX_")) or (name.startswith("GIT_") and not name.startswith("GIT_CONFIG_")):
         del os.environ[name]
 # With hwloc's display plugin, mpirun hangs beside a TensorBoard.
 os.environ["HWLOC_PLUGINS_BLACKLIST"] = "hwloc_gl"

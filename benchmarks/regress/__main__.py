@@ -27,7 +27,7 @@ from benchmarks.regress.building import BuildSetting
 from benchmarks.regress.check import FailedRowsError, Request, check_counts, declare_counts, run_check
 from benchmarks.regress.decision import LEAST_ROUNDS
 from benchmarks.regress.intended import parse_acceptance
-from benchmarks.regress.revisions import ROOT
+from benchmarks.regress.revisions import ROOT, forget_hook_variables
 from prl.launcher import stop_by_signals
 from prl.own_files import ForeignFileError
 
@@ -133,6 +133,7 @@ def keep_mpi_local() -> None:
 
 
 def main(words: list[str] | None = None) -> int:
+    forget_hook_variables()
     arguments = parse_arguments(words)
     request = request_of(arguments)
     if arguments.write_counts:

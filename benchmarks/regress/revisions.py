@@ -3,6 +3,7 @@ is."""
 
 from __future__ import annotations
 
+import os
 import shutil
 import subprocess
 from dataclasses import dataclass
@@ -26,10 +27,22 @@ class Revision:
         return self.commit[:12]
 
 
+def forget_hook_variables() -> None:
+    """Git tells a hook the user's index and repository through variables, which would redirect the git commands of this
+    process and its children from the base's worktree to the user's. Settings such as safe.directory stay."""
+    if any(name.startswith("GIT_") for name in os.environ) and shutil.which("git"):
+        names = subprocess.check_output(["git", "rev-parse", "--local-env-vars"], text=True).split()
+        for name in set(names) - {"GIT_CONFIG_PARAMETERS", "GIT_CONFIG_COUNT"}:
+            os.environ.pop(name, None)
+
+
 def git(*words: str, root: Path = ROOT) -> str:
     """Standard output, without the last line's end. Raises BenchmarkError with git's own last line."""
+    forget_hook_variables()
+    # A status must not rewrite the user's index, and a checkout must not run the user's hooks, which may be this check.
+    command = ["git", "--no-optional-locks", "-c", "core.hooksPath=/dev/null", "-C", str(root), *words]
     try:
-        answer = subprocess.run(["git", "-C", str(root), *words], capture_output=True, text=True, check=True)
+        answer = subprocess.run(command, capture_output=True, text=True, check=True)
     except FileNotFoundError as error:
         raise BenchmarkError("git is missing: install it, or give a saved record as the base") from error
     except subprocess.CalledProcessError as error:
@@ -127,7 +140,6 @@ def _is_worktree(folder: Path, root: Path) -> bool:
 def check_out(commit: str, folder: Path, root: Path = ROOT) -> None:
     """Makes `folder` a worktree at that commit, with nothing of its own but what git ignores (builds). Raises
     BenchmarkError."""
-    git("worktree", "prune", root=root)
     if not _is_worktree(folder, root):
         if folder.exists():
             shutil.rmtree(folder)  # its build has the old paths, too

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import io
 import lzma
+import shutil
 import tarfile
 from pathlib import Path
 
@@ -12,6 +13,8 @@ def write_archive(path: Path, files: dict[str, str], preset: int = 9 | lzma.PRES
     """Replaces `path` in one step, so that it is never half an archive."""
     unfinished = path.with_name(f".{path.name}.tmp")
     with lzma.open(unfinished, "wb", preset=preset) as stream, tarfile.open(fileobj=stream, mode="w") as archive:
+        if path.exists():
+            shutil.copymode(path, unfinished)
         for name, text in sorted(files.items()):
             content = text.encode()
             member = tarfile.TarInfo(name)

@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from experiments.running.field_types import wrong_field
+from prl.output_file import replace_file
 from prl.row_tables import read_with_tables
 
 SCHEMA_VERSION = 1
@@ -129,9 +130,4 @@ def write_json(path: Path, data: dict[str, Any]) -> None:
 
 def write_whole(path: Path, content: str | bytes) -> None:
     """Writes to a temporary name and renames, so that no reader ever sees half a file."""
-    temporary = path.with_name(f".{path.name}.{os.getpid()}.tmp")
-    try:
-        temporary.write_bytes(content.encode() if isinstance(content, str) else content)
-        temporary.replace(path)
-    finally:
-        temporary.unlink(missing_ok=True)
+    replace_file(path, content.encode() if isinstance(content, str) else content)

@@ -6,6 +6,7 @@ A machine that has only the kernels runs this file with any Python 3, so it impo
 from __future__ import annotations
 
 import json
+import shutil
 import tarfile
 from pathlib import Path
 from typing import Any
@@ -145,6 +146,8 @@ class GpuResult:
             return
         partial = self.file.with_name(f"{FILE_NAME}.part")
         partial.write_text(json.dumps(self.document, indent=1) + "\n", encoding="utf-8")
+        if self.file.exists():
+            shutil.copymode(self.file, partial)
         partial.replace(self.file)
         files = {FILE_NAME: self.shared_text(), "plan.json": json.dumps(_plan_without_runs(self.context))}
         # The next row is already being timed, and the lowest preset takes the least of the CPU from it.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import glob
 import os
+import shutil
 from collections.abc import Iterable
 from pathlib import Path
 
@@ -35,15 +36,24 @@ def _remove_abandoned_parts(target: Path) -> None:
             part.unlink(missing_ok=True)
 
 
+def replace_file(target: Path, content: bytes) -> None:
+    """Puts a new file with the mode of the earlier one in its place, so that no reader ever sees half a file."""
+    part = target.with_name(f"{target.name}.{os.getpid()}.part")
+    try:
+        with part.open("wb") as file:
+            # The mode comes before the content, so that others can never read a private file's successor.
+            if target.exists():
+                shutil.copymode(target, part)
+            file.write(content)
+        part.replace(target)
+    finally:
+        part.unlink(missing_ok=True)
+
+
 def write_output(path: Path, content: bytes) -> None:
     target = path.resolve()
     if path.exists() and not path.is_file():  # a pipe or a device cannot be replaced
         path.write_bytes(content)
         return
     _remove_abandoned_parts(target)
-    part = target.with_name(f"{target.name}.{os.getpid()}.part")
-    try:
-        part.write_bytes(content)
-        part.replace(target)
-    finally:
-        part.unlink(missing_ok=True)
+    replace_file(target, content)

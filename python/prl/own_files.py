@@ -37,15 +37,6 @@ def _is_own_json(content: bytes, kinds: tuple[str, ...]) -> bool:
     return False
 
 
-def _is_earlier_plot(png: bytes) -> bool:
-    """Releases up to c4ebf77b wrote no mark. They drew at 120 dpi, 8 inches wide, and 3.6 high without timelines."""
-    width, height = int.from_bytes(png[16:20], "big"), int.from_bytes(png[20:24], "big")
-    # Timelines add 0.4 inches and multiples of 0.3, which may be rounded down. Half inches are more likely a user's.
-    fits_timelines = height > 180 and (height - 48) % 36 in (0, 35) and height % 60 != 0
-    has_size = width == 960 and (height == 432 or fits_timelines)
-    return has_size and b"Matplotlib" in png and b"pHYs\0\0\x12\x74" in png
-
-
 def is_own(path: Path, kinds: tuple[str, ...] = _REPLACED_KINDS) -> bool:
     """Whether the file shows that prl wrote it. Markdown and CSV never do."""
     if not path.is_file():
@@ -68,7 +59,7 @@ def is_own(path: Path, kinds: tuple[str, ...] = _REPLACED_KINDS) -> bool:
         case ".tex":
             return content.startswith(rb"% The preamble needs \usepackage{array,booktabs,graphicx}.")
         case ".png":
-            return b"tEXtCreator\0prl" in content or _is_earlier_plot(content)
+            return b"tEXtCreator\0prl" in content
         case ".safetensors":
             return b'"prl":' in content
     return path.name == "plan.tar.xz"

@@ -176,6 +176,26 @@ def test_the_base_is_where_a_branch_left_main(repository: Path) -> None:
         named_base("nothing", repository)
 
 
+@pytest.mark.parametrize("command", [("commit", "--all", "--message", "3"), ("checkout", "-b", "other")])
+def test_as_a_hook_the_check_leaves_the_users_commit_and_branch_alone(repository: Path, tmp_path: Path, command: tuple) -> None:
+    linked, base = tmp_path / "linked", tmp_path / "base"
+    git(repository, "worktree", "add", "-b", "topic", str(linked))
+    code = (
+        "import os, sys; from pathlib import Path; from benchmarks.regress.revisions import check_out\n"
+        "for _ in range(2): check_out('main^', Path(sys.argv[1]), Path.cwd())\n"
+        "os.system(f'git -C {sys.argv[1]} reset --hard main^')"
+    )
+    hook = repository / ".git/hooks" / ("pre-commit" if "commit" in command else "post-checkout")
+    once = f"mkdir {tmp_path}/called || exit 1"
+    hook.write_text(f'#!/bin/sh\n{once}\nPYTHONPATH={ROOT} {sys.executable} -c "{code}" {base}\n')
+    hook.chmod(0o755)
+    (linked / "file").write_text("3")
+    git(linked, *command)
+    assert (base / "file").read_text() == "1" and (linked / "file").read_text() == "3"
+    expected = ("topic", "3") if "commit" in command else ("other", "2")
+    assert (git(linked, "branch", "--show-current"), git(linked, "show", "HEAD:file")) == expected
+
+
 def test_a_worktree_is_used_again_and_loses_what_was_changed_in_it(repository: Path, tmp_path: Path) -> None:
     first, second = git(repository, "rev-parse", "HEAD^"), git(repository, "rev-parse", "HEAD")
     tree = tmp_path / "trees" / "base"

@@ -14,6 +14,7 @@ from plots.figures.drawing import figure_options, style, svg_bytes
 from plots.render.blocks import Row, Table
 from plots.render.files import write_files
 from plots.render.latex import render_latex
+from prl.output_file import write_output
 from prl.own_files import ForeignFileError, is_own
 
 RELEASE = ROOT / "tests/released/90f9ecc5"
@@ -100,25 +101,9 @@ def test_an_undated_pdf_is_known_by_its_svg(tmp_path):
         assert is_own(tmp_path / "a.pdf") == own
 
 
-@pytest.mark.parametrize(
-    ("inches", "dpi", "own"),
-    [
-        ((8, 3.6), 120, True),  # learning curves of earlier releases
-        ((8, 0.9 + 0.3 * 2 + 0.4), 120, True),  # a timeline
-        ((8, 3.6 + 0.9 + 0.3 * 3 + 0.4), 120, True),
-        ((6.4, 4.8), 120, False),
-        ((8, 4), 120, False),
-        ((8, 6), 120, False),
-        ((9.6, 4.32), 100, False),
-    ],
-)
-def test_a_picture_without_a_mark_is_prls_only_in_the_sizes_of_earlier_releases(tmp_path, inches, dpi, own):
-    Figure(inches).savefig(tmp_path / "plot.png", dpi=dpi)
-    assert is_own(tmp_path / "plot.png") == own
-
-
-def test_prl_plot_knows_its_picture_by_its_mark(tmp_path, monkeypatch):
-    monkeypatch.setattr("prl.own_files._is_earlier_plot", lambda _: False)
+def test_prl_plot_knows_its_picture_only_by_its_mark(tmp_path):
+    Figure((8, 3.6)).savefig(tmp_path / "same_size.png", dpi=120)
+    assert not is_own(tmp_path / "same_size.png")
     assert call(f"prl plot {RELEASE}/ppo.json", tmp_path).returncode == 0
     assert is_own(tmp_path / "plot.png")
 
@@ -130,6 +115,18 @@ def test_the_benchmarks_run_beside_a_users_summary_and_replace_that_of_a_release
         assert call(BENCH, tmp_path).returncode == 0
         assert (summary.read_text() == content) == (content == MINE)
     assert is_own(summary)
+
+
+@pytest.mark.parametrize(
+    "write", [lambda path: write_output(path, b"new"), lambda path: write_archive(path, {"a": "new"}, preset=0)]
+)
+@pytest.mark.parametrize("mode", [0o600, 0o666])
+def test_a_replaced_file_keeps_its_mode(tmp_path, write, mode):
+    path = tmp_path / "file"
+    path.write_bytes(b"old")
+    path.chmod(mode)
+    write(path)
+    assert path.read_bytes() != b"old" and path.stat().st_mode & 0o777 == mode
 
 
 def test_plot_and_export_replace_their_own_files(tmp_path):
