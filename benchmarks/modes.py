@@ -37,12 +37,13 @@ from prl.measuring.placement import by_placement
 from prl.measuring.ranking import Standings, ahead_sentence, provisional_sentences, rank
 from benchmarks.targets.rows import Sample
 from experiments.machine.build import Build, BuildError, describe_build
+from experiments.planning.omitted_values import tagging
 from experiments.planning.profile import load_profile
 from experiments.planning.study import load_study
 from experiments.planning.task import Task
 from experiments.problem.study_text import Group, options_of, study_text
 from experiments.reproduce import execute
-from experiments.running.freshness import write_json
+from experiments.running.freshness import write_json, write_whole
 from plots.records import load_records
 from plots.report import write_report
 from plots.render.blocks import Row as TableRow
@@ -56,6 +57,7 @@ from prl.modes import with_usual_names
 from prl.modes import Form as Form
 from prl.options import given as given_options
 from prl.own_files import check_own
+from prl.redaction import redacted, rewritten_study
 from prl.statistics import Estimate
 from prl.statistics import paired_ratio as paired_ratio
 
@@ -301,12 +303,14 @@ def main() -> int:
         # Each call measures anew, and one that fails or is stopped leaves the earlier results.
         with tempfile.TemporaryDirectory() as folder:
             samples, refused = _run_study(Path(folder, "study"), chosen, build, problem, arguments.passes, budget)
+            study = Path(folder, "study", "modes.toml")
+            write_whole(study, rewritten_study(study.read_text(encoding="utf-8"), tagging()))
             shutil.copytree(Path(folder, "study"), kept, dirs_exist_ok=True)
     except BenchmarkError as error:
         print(f"modes: {error}", file=sys.stderr)
         return 1
     control = control_speeds(samples)
-    write_json(arguments.output / "modes.json", document_of(build, problem, samples, refused) | {"control": control})
+    write_json(arguments.output / "modes.json", redacted(document_of(build, problem, samples, refused)) | {"control": control})
     measured = judge(chosen, samples)
     print(f"\n{render_table(table(measured, arguments.passes))}\n")
     for form in dict.fromkeys([*FORMS, *(row.form for row in MODES)]):

@@ -34,6 +34,7 @@ from benchmarks.summary_file import SUMMARY, write_summary
 from benchmarks.table import COLUMNS, render, short_name, speedup_sentence, was_not_run
 from experiments.running.freshness import write_json, write_whole
 from prl.own_files import ForeignFileError, check_own, is_own
+from prl.redaction import redacted
 from prl.text_table import line_width
 
 if TYPE_CHECKING:
@@ -111,7 +112,7 @@ def run_program(
     # These include the rows that failed in their turns, whose own launch tells why.
     for launch in launches([b for b in benchmarks if b not in timed]):
         try:
-            parts.append(run_launch(launch, repeated(launch, repetitions, min_time_seconds), _TIMEOUT_SECONDS))
+            parts.append(redacted(run_launch(launch, repeated(launch, repetitions, min_time_seconds), _TIMEOUT_SECONDS)))
         except BenchmarkError as error:
             failures.append(str(error))
     for part in parts:

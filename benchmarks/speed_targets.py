@@ -53,6 +53,7 @@ from experiments.running.freshness import write_json
 from prl import core_distance
 from prl.core_distance import CoreDistance
 from prl.own_files import check_own
+from prl.redaction import redacted
 
 ROOT = Path(__file__).resolve().parent.parent
 SCHEMA_VERSION = 1
@@ -162,9 +163,9 @@ def measure(name: str, setting: Setting, passes: int, build: Build, output: Path
         "setting": {key: str(value) for key, value in asdict(setting).items()},
     }
     file = output / f"targets_{name}.json"
-    write_json(file, document)
+    write_json(file, redacted(document))
     targets: list[Target] = group.judge(samples, setting)
-    write_json(file, document | {"targets": [target.document() for target in targets]})
+    write_json(file, redacted(document | {"targets": [target.document() for target in targets]}))
     return targets
 
 

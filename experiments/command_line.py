@@ -236,9 +236,11 @@ def _problem_task(task: Task, options: argparse.Namespace, hosts: tuple[Host, ..
     earlier = earlier_groups(request.line, path) if path.exists() else None
     if path.exists() and earlier is None:
         print(f"resuming {path} as it stands, with any edits")
-        return _with_study(task, replace(load_study(path, outside=True), hosts=hosts), options.only)
+        return _with_study(
+            task, replace(load_study(path, outside=True, given=request.given), hosts=hosts), options.only
+        )
     text = request.text(task.build, output, budget, earlier)
-    study = replace(load_study(path, outside=True, source=text), hosts=hosts)
+    study = replace(load_study(path, outside=True, source=text, given=request.given), hosts=hosts)
     task = replace(task, studies=(study,), only=chosen_names(options.only, [study]))
     if options.dry_run:
         print(f"{path} would be:\n\n{text}")

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import argparse
 import json
-import re
 import sys
 from pathlib import Path
 from typing import Any
@@ -22,6 +21,7 @@ from experiments.running import settling
 from experiments.running.archive_file import write_archive
 from experiments.running.earlier_plan import calibration_records
 from experiments.running.freshness import RecordError, read_json
+from prl.redaction import redacted
 from prl.row_tables import as_table, read_with_tables
 
 _MOST_ROUNDS = 400
@@ -122,35 +122,6 @@ def plan_of_study(plan: dict[str, Any], study: str) -> dict[str, Any]:
     }
 
 
-def rename_hosts(document: Any, aliases: dict[str, str]) -> None:
-    """In a record or plan, and in the records that it holds. `aliases` gains the hosts that are new."""
-
-    def alias(name: str) -> str:
-        return aliases.setdefault(name, f"host{len(aliases) + 1}")
-
-    if isinstance(document, list):
-        for member in document:
-            rename_hosts(member, aliases)
-    if not isinstance(document, dict):
-        return
-    if "machine" in document and isinstance(hosts := document.get("hosts"), list):
-        document["hosts"] = [alias(host) if isinstance(host, str) else {**host, "name": alias(host["name"])} for host in hosts]
-        for rank in document.get("ranks", []):
-            rank["host"] = alias(rank["host"])
-    rename_hosts(list(document.values()), aliases)
-
-
-def rename_hosts_in_failures(plan: dict[str, Any], aliases: dict[str, str]) -> None:
-    """mpirun's messages name hosts, with or without their domain."""
-    by_short_name = {name.partition(".")[0]: alias for name, alias in aliases.items() if not name[:1].isdigit()}
-
-    def renamed(word: re.Match[str]) -> str:
-        return aliases.get(word[0]) or by_short_name.get(word[0].partition(".")[0], word[0])
-
-    for record, reason in plan.get("failures", {}).items():
-        plan["failures"][record] = re.sub(r"[\w-]+(\.[\w-]+)*", renamed, reason)
-
-
 def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="experiments.reference", description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--records", type=current_path, required=True)
@@ -186,16 +157,15 @@ def main(arguments: list[str] | None = None) -> int:
         print(f"reference: --thin names {', '.join(sorted(unknown))}, of which the plan has no run", file=sys.stderr)
         return 2
     by_study: dict[str, dict[str, str]] = {}
-    aliases: dict[str, str] = {}
+    hosts: set[str] = set()
     for name in [*names_in(plan, options.records), "plan.json"]:  # the plan last, when all hosts are known
         try:
             document = plan if name == "plan.json" else read_with_tables((options.records / name).read_text(encoding="utf-8"))
         except ValueError as error:
             print(f"reference: {options.records / name} is torn or no record ({error})", file=sys.stderr)
             return 2
-        rename_hosts(document, aliases)
-        if name == "plan.json":
-            rename_hosts_in_failures(document, aliases)
+        hosts.update(host for host in document.get("hosts", ()) if isinstance(host, str))
+        document = redacted(document, hosts)
         study = studies.get(name, "plan")
         copy = thinned(document) if study in thin else document
         if options.evaluations_only:

@@ -54,6 +54,7 @@ from prl.errors import Error
 from prl.launcher import Child, stop_by_signals
 from prl.measuring.estimates import FEWEST
 from prl.modes import with_usual_spelling
+from prl.redaction import redacted
 from prl.text_table import line_width
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -247,7 +248,8 @@ def execute(
     def write_plan() -> None:
         measured = list(map(settling.with_further_runs, stages))
         endings = [ending for pair in zip(stages, measured, strict=True) for ending in endings_of(*pair, task.records)]
-        earlier.replace_by(plan_of(task, measured, execution, costs) | {"endings": endings})
+        plan = plan_of(task, measured, execution, costs) | {"endings": endings}
+        earlier.replace_by(redacted(plan, [host.name for host in task.hosts]))
 
     def judged() -> OpenClaims:
         write_plan()
@@ -308,6 +310,7 @@ def execute(
     finally:
         progress.close()
         write_plan()
+        execution.prepare()  # Unfinished records have not been redacted.
     return execution.failures
 
 

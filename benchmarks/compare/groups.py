@@ -24,6 +24,7 @@ from prl.core_distance import CoreDistance
 from prl.interleave import control_rows
 from prl.measuring.control import control_text
 from prl.own_files import check_own
+from prl.redaction import redacted
 
 KIND = "comparison"
 
@@ -99,7 +100,8 @@ def measure_by_pass(
         entrants = [asdict(one) for one in taken if one.side != CONTROL]
         if name == "selection":  # plots/pages/manual.py shows these
             document["lines"] = [line.document() for line in group.judge([one for one in taken if one.side != CONTROL], peer)]
-        write_json(_file(output, name, peer), document | {"load": {**load.document(), "text": load.text()}, "entrants": entrants, CONTROL: control})
+        measured = {"load": {**load.document(), "text": load.text()}, "entrants": entrants, CONTROL: control}
+        write_json(_file(output, name, peer), redacted(document | measured))
 
     entrants_of = partial(group.entrants, setting, peer)
     launches = launch_all(f"{name}, {peer}", entrants_of, passes, setting, cores, budget_seconds, control_rows(setting.prl))

@@ -23,6 +23,7 @@ from plots.render.blocks import Figure
 from plots.render.markdown import FIGURE_FOLDER, render_markdown
 from plots.render.terminal import blocks_for_terminal
 from prl.machine_load import LoadWatch
+from prl.redaction import redacted
 
 SAMPLES = "parts.json"
 PAGE = "benchmark-results.md"
@@ -65,7 +66,7 @@ def measure(chosen: Sequence[Benchmark], arguments: argparse.Namespace) -> int:
         shares.add_to(document["benchmarks"])
         load = watch.load()
         document["context"] |= {"cpu": cpu, "other_load": load.others, "steal": load.steal}
-        write_json(folder / SAMPLES, document)
+        write_json(folder / SAMPLES, redacted(document))
         print(f"bench: pass {number + 1} is done", flush=True)
     if write_summary(folder, [document]):
         if not shares.why_not:

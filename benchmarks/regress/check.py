@@ -34,6 +34,7 @@ from benchmarks.regress.verdicts import ACCEPTED, FAILED, Finding
 from experiments.machine.build import BuildError, describe_build
 from experiments.running.freshness import write_whole
 from prl.own_files import check_own
+from prl.redaction import Redaction, rewritten
 
 
 class FailedRowsError(BenchmarkError):
@@ -174,8 +175,10 @@ def notes_of(
         notes.append("a benchmark without an interval passed early, because most of its rounds were within the threshold")
     if setting.rounds < LEAST_ROUNDS:
         notes.append(f"the verdicts on time are unreliable with fewer than {LEAST_ROUNDS} rounds")
+    without_paths = Redaction().without_paths
     for key in ("compiler", "flags", "libraries"):
-        if key in base and base[key] != head[key]:
+        # A saved record has no paths.
+        if key in base and rewritten(base[key], without_paths) != rewritten(head[key], without_paths):
             notes.append(f"{key} differ: base {base[key]}, head {head[key]}")
     if new:
         notes.append(f"new in head, not compared: {', '.join(new)}")
@@ -329,7 +332,7 @@ def finish(request: Request, outcome: Outcome, check: Check) -> bool:
     if request.base is not None and Path(request.base).resolve() == record.resolve():
         record = record.with_name("record-against-base.json")  # the same call again has to find the same base
     write_record(record, check)
-    write_whole(request.output / "report.md", as_markdown(outcome))
+    write_whole(request.output / "report.md", Redaction().without_paths(as_markdown(outcome)))
     print(f"\n{headline(outcome)}\n\n{as_text(outcome)}\nregress: samples and table in {request.output}", flush=True)
     _annotate(request, outcome)
     return outcome.red

@@ -13,6 +13,7 @@ from benchmarks.programs import BenchmarkError
 from benchmarks.regress.intended import Intention
 from benchmarks.regress.verdicts import NOT_RUN, NOT_SLOWER, SAME_CODE, Finding
 from experiments.running.freshness import write_json
+from prl.redaction import Redaction, rewritten
 
 SCHEMA_VERSION = 2  # Version 1 has timings of every row, and none of the fields from `findings` on.
 KIND = "regression check"
@@ -51,7 +52,9 @@ class Check:
 
 
 def write_record(path: Path, check: Check) -> None:
-    write_json(path, {"schema_version": SCHEMA_VERSION, "kind": KIND, **asdict(check)})
+    document = rewritten(asdict(check), Redaction().without_paths)
+    document["setting"] |= {key: value for key, value in check.setting.items() if key == "filter"}  # a regex is no path
+    write_json(path, {"schema_version": SCHEMA_VERSION, "kind": KIND, **document})
 
 
 def read_record(path: Path) -> dict[str, Any]:

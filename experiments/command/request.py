@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 import math
-import os
 import re
 import shlex
 from collections.abc import Mapping, Sequence
@@ -15,6 +14,7 @@ from typing import Any
 from experiments.command.cell import check_reading, check_spelling, has_workers, split_command
 from experiments.machine.build import Build
 from experiments.planning.cells import REPLICATES
+from experiments.planning.omitted_values import path_from, tagging
 from experiments.problem.design import REPORT_SECONDS
 from experiments.problem.request import check_request, with_request
 from experiments.problem.study_text import Group, Options, study_text, words_of
@@ -22,6 +22,7 @@ from experiments.running.freshness import RecordError, read_json, read_measureme
 from prl.advice.problem import Budget
 from prl.measuring.estimates import FEWEST
 from prl.records import COMMAND
+from prl.redaction import OMITTED, Redaction, rewritten, rewritten_study
 
 _PLANNED_SHARE = 0.95
 # Stopping a run and reading its logs can take this long, but get at most this share of a short budget.
@@ -36,7 +37,8 @@ _COMMENT = (
 
 def _default_name(command: str) -> str:
     """The name of the script or module, or else of the program."""
-    words = [word for word in split_command(command) if word != "env" and "=" not in word] or ["command"]
+    shown = [word for word in rewritten(split_command(command), Redaction()) if word != OMITTED]
+    words = [word for word in shown if word != "env" and "=" not in word] or ["command"]
     scripts = [word for word in words if word.endswith((".py", ".sh"))]
     if "-m" in words[:-1] and not scripts:
         scripts = [words[words.index("-m") + 1]]
@@ -94,10 +96,16 @@ class CommandRequest:
         return f"{_default_name(self.commands[0])}-{hashlib.sha256(self.line.encode()).hexdigest()[:6]}"
 
     @property
+    def given(self) -> list[Any]:
+        return [*({"command": command} for command in self.commands), self.return_tag, self.reading]
+
+    @property
     def line(self) -> str:
-        options: Options = {"command": list(self.commands), "name": list(self.names), "return-tag": self.return_tag}
+        *commands, return_tag, reading = rewritten(self.given, tagging())
+        options: Options = {"command": [one["command"] for one in commands], "name": list(self.names)}
+        options["return-tag"] = return_tag
         options |= {"workers": ",".join(map(str, self.worker_counts)), "target-return": self.target_return}
-        options |= {key.replace("_", "-"): list(values) for key, values in self.reading.items()}
+        options |= {key.replace("_", "-"): values for key, values in reading.items()}
         options["budget"] = f"{self.budget_seconds:g}s"
         given = {key: value for key, value in options.items() if value is not None}
         return " ".join(shlex.join(words_of(given)).splitlines())
@@ -118,7 +126,7 @@ class CommandRequest:
         """The text of the study file, whose time limit follows from the budget alone. Raises ValueError."""
         commands = self._commands_by_name()
         keys: Options = {"title": f"Benchmark of {', '.join(commands)}"}
-        keys["directory"] = os.path.relpath(Path.cwd(), output) + "/"
+        keys["directory"] = path_from(output, Path.cwd()) + "/"
         if self.target_return is not None:
             keys["target_return"] = self.target_return
         shared: Options = {"replicates": REPLICATES, "worker_counts": list(self.worker_counts)}
@@ -135,4 +143,5 @@ class CommandRequest:
                 "command": command,
                 **self._reading_of(index),
             }
-        return with_request(self.line, study_text(keys, (), [Group("commands", _COMMENT, shared, cells)]))
+        body = study_text(keys, (), [Group("commands", _COMMENT, shared, cells)])
+        return with_request(self.line, rewritten_study(body, tagging()))

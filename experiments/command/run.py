@@ -8,6 +8,7 @@ import os
 import re
 import shlex
 import signal
+import socket
 import sys
 import tempfile
 from functools import partial
@@ -24,12 +25,15 @@ from experiments.machine.build import BuildError, describe_build
 from experiments.planning.configuration import fill
 from experiments.running.freshness import SCHEMA_VERSION, write_json
 from prl.launcher import stop_by_signals
+from prl.output_file import replace_file
 from prl.records import COMMAND, Record
+from prl.redaction import redacted_message, secrets_in, without_words
 
 _RUN_SECONDS = 600.0
 _MOST_CHARACTERS = 300
 _FLOOD_BYTES_PER_SECOND = 2e6
 _CROWDED_SHARE = 0.25
+_LARGEST_TEXT_BYTES = 1 << 26
 _EXCEPTION = re.compile(r"(\w+\.)*([A-Z]+[a-z]\w*|error)(: |$)")
 
 
@@ -102,8 +106,12 @@ def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[L
     other_files = ProgressFiles(Path.cwd(), launch.started_at, log_file, "./", skipped=output)
     watchers = [own_files.search, own_files.measure, other_files.search, other_files.measure]
     launch.run(words, options.run_seconds, watchers)
+    secrets = secrets_in({"command": words})
     for stream, tail in launch.tails.items():
-        Path(f"{output}.{stream}").write_bytes(tail)
+        Path(f"{output}.{stream}").write_bytes(os.fsencode(redacted_message(os.fsdecode(tail), secrets)))
+    # A message is cut to its length later, which could leave a part of a secret.
+    for kept in (launch.tails, launch.tracebacks):
+        kept.update({name: os.fsencode(without_words(os.fsdecode(text), secrets)) for name, text in kept.items()})
     if launch.status:
         ending = f"status {launch.status}" if launch.status > 0 else f"signal {-launch.status}"
         raise ValueError(f"it ended with {ending}: {_last_words(launch)}")
@@ -130,6 +138,21 @@ def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[L
     return launch, reports
 
 
+def _redact_own_files(output: Path, words: list[str]) -> None:
+    """Trainers often save their options below {output}, and TensorBoard names its files after the host."""
+    # A plain word or number may also be the trainer's data, which must stay as it is.
+    secrets = [one for one in secrets_in(words, with_variables=False) if not re.fullmatch(r"[a-z_/-]+|[\d.]+", one)]
+    for path in list(output.rglob("*")):
+        if path.is_symlink() or not path.is_file():
+            continue
+        if ".tfevents." in path.name:
+            path.rename(path.with_name(path.name.replace(f".{socket.gethostname()}", ".host")))
+        elif secrets and path.stat().st_size < _LARGEST_TEXT_BYTES:
+            text = os.fsdecode(path.read_bytes())
+            if "\0" not in text and (changed := without_words(text, secrets)) != text:
+                replace_file(path, os.fsencode(changed))
+
+
 def _record(options: argparse.Namespace) -> Record:
     options.outputs.mkdir(parents=True, exist_ok=True)
     name = re.sub(r"[^\w.-]", "_", options.record.stem.rpartition("-")[0])
@@ -138,7 +161,10 @@ def _record(options: argparse.Namespace) -> Record:
     words = [os.path.expanduser(word).replace("{output}", str(output)) for word in seeded]
     os.chdir(options.directory)
     os.environ["PWD"] = os.getcwd()
-    launch, reports = _run(words, output, options)
+    try:
+        launch, reports = _run(words, output, options)
+    finally:
+        _redact_own_files(output, words)
     if traceback := _traceback(launch):
         reports.warnings.append(f"it printed a traceback: {traceback}")
     if launch.printed_bytes > _FLOOD_BYTES_PER_SECOND * max(1.0, launch.seconds):

@@ -28,6 +28,7 @@ from experiments.criteria.definitions import Experiment, experiment_of
 from experiments.running.freshness import digest_of_sources
 from experiments.running.inputs import Inputs
 from experiments.planning.runs import Comparison, Run, Stage, interleave, planned_run
+from experiments.planning.omitted_values import check_complete, restored
 from experiments.planning.own_functions import functions_of, import_functions, permitted_table
 from experiments.planning.page import Outline, outline_of
 from experiments.planning.profile import Profile, load_profile, profile_names
@@ -394,11 +395,16 @@ def _parse(path: Path, source: str, outside: bool, name: str) -> Study:
     return study
 
 
-def load_study(path: Path, outside: bool = False, source: str | None = None, name: str = "") -> Study:
-    """`source` stands for the file's text. Raises ValueError, with the file's name, for one that is no study."""
+def load_study(path: Path, outside: bool = False, source: str | None = None, name: str = "", given: Any = None) -> Study:
+    """`source` stands for the file's text, and the options `given` hold the values that it omits.
+
+    Raises ValueError, with the file's name, for one that is no study.
+    """
     name = name or (released_names(path)[0] if outside else plain_name(path))
     try:
-        return _parse(path, path.read_text(encoding="utf-8-sig") if source is None else source, outside, name)
+        text = restored(path.read_text(encoding="utf-8-sig") if source is None else source, given)
+        check_complete(text)
+        return _parse(path, text, outside, name)
     except KeyError as error:
         raise ValueError(f"{path}: the key {error} is missing") from error
     except UnicodeError as error:

@@ -7,7 +7,6 @@ budget writes an unedited file anew.
 from __future__ import annotations
 
 import hashlib
-import os
 import re
 import shlex
 import tomllib
@@ -19,6 +18,7 @@ from typing import Any
 from experiments.machine.build import Build
 from experiments.machine.hosts import Host
 from experiments.planning.configuration import REPEATED_OPTIONS
+from experiments.planning.omitted_values import path_from, tagging
 from experiments.planning.runner_check import warn_of_few_evaluations
 from experiments.planning.study_file import check_one_line, option_text
 from experiments.problem.design import REPORT_SECONDS, Design
@@ -28,6 +28,7 @@ from experiments.problem.study_text import Options, options_of, study_text, word
 from prl.advice.problem import Budget, OutOfTime
 from prl.modes import MODE_OPTIONS, is_tabular, network_name
 from prl.options import given
+from prl.redaction import rewritten, rewritten_study
 
 FILE_NAME = "study.toml"
 _FIRST_WORDS = "# Written for: "
@@ -124,8 +125,17 @@ class Request:
         return re.sub(r"[^\w-]+", "_", "-".join(parts))
 
     @property
+    def given(self) -> Options:
+        """The options, with those that a file of the RL Zoo stands for."""
+        if "zoo" not in self.options:
+            return dict(self.options)
+        from prl.zoo import expanded  # it needs PyYAML
+
+        return options_of(expanded(words_of(self.options)))
+
+    @property
     def line(self) -> str:
-        options = dict(sorted(self.options.items())) | {"budget": f"{self.budget_seconds:g}s"}
+        options = rewritten(dict(sorted(self.options.items())), tagging()) | {"budget": f"{self.budget_seconds:g}s"}
         if self.target_return is not None:
             options["target-return"] = self.target_return
         if self.worker_counts:
@@ -139,11 +149,7 @@ class Request:
 
     def text(self, build: Build, output: Path, budget: Budget, earlier: dict[str, Any] | None = None) -> str:
         """Probes the problem and sizes its study, which extends the `earlier` groups. Raises ValueError."""
-        options = dict(self.options)
-        if "zoo" in options:
-            from prl.zoo import expanded  # it needs PyYAML
-
-            options = options_of(expanded(words_of(options)))
+        options = self.given
         if is_tabular(given(words_of(options)).get("--algorithm", "")):
             options["experience"] = "rollouts"
         seed = given(words_of(options)).get("--seed")
@@ -167,11 +173,11 @@ class Request:
             groups = design.groups(self.worker_counts)
         except OutOfTime:
             raise self._too_short(SlowProblem(probed.workload.profile, probed.profile_seconds)) from None
-        keys: Options = {"title": probed.workload.title, "directory": os.path.relpath(Path.cwd(), output) + "/"}
+        keys: Options = {"title": probed.workload.title, "directory": path_from(output, Path.cwd()) + "/"}
         if self.target_return is not None:
             keys["target_return"] = self.target_return
             if trainings := design.trainings:
                 warn_of_few_evaluations("whole trainings", trainings.rounds, trainings.evaluation["evaluate-every"])
         groups = [replace(group, keys=group.keys | seeds) for group in groups]
         body = study_text(keys | {"options": probed.options}, design.left_out, groups)
-        return with_request(self.line, body)
+        return with_request(self.line, rewritten_study(body, tagging()))

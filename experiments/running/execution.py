@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import math
 import os
 import sys
@@ -35,6 +36,7 @@ from prl.measuring.series import Series, Speedup, spread
 from prl.measuring.turn_taking import Launch, TurnTaking
 from prl.measuring.warm import WarmProgram
 from prl.records import COMMAND
+from prl.redaction import redacted
 
 _POLL_SECONDS = 0.02
 _TIMEOUT_FACTOR = 20.0
@@ -44,6 +46,7 @@ _LOAD_AT_LEAST_SECONDS = 0.3  # the kernel counts busy time in hundredths of a s
 # The system's own services disturb a single run now and then, so a warning takes several among the latest timed runs.
 _LATEST_RUNS = 12
 _DISTURBED_RUNS = 3
+_SERIES = ("curve", "diagnostics", "seconds")  # They make most of a record, and hold only numbers.
 
 
 def budget_key(stage: Stage) -> str:
@@ -431,6 +434,9 @@ class Execution:
             return f"its ranks were to span {len(run.hosts)} hosts, but ran on {len(record['hosts'])}"
         if seen and run.record_kind == COMMAND:
             seen.pop("wall_seconds", None)  # The record's own leaves out the measuring program.
+        described = {key: value for key, value in record.items() if key not in _SERIES}
+        if (shared := redacted(described)) != described:
+            written.write_text(json.dumps(record | shared), encoding="utf-8")
         if seen:
             append_fields(written, seen)
         final = self.records / run.record

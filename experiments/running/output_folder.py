@@ -5,11 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from experiments.planning.omitted_values import path_from
 from experiments.planning.quick import is_quick
 from experiments.planning.study import Study
 from experiments.planning.study_name import released_names
 from experiments.running.freshness import RecordError, read_json
 from prl.own_files import check_own
+from prl.redaction import OMITTED, Redaction, rewritten_study
 
 _WRITTEN = ("report.*", "estimates.json", "records/*.tar.xz")
 
@@ -52,7 +54,12 @@ def _other_results(output: Path, study: Study | None, quick: bool) -> str:
         if study is None or name != study.name:
             return f"the results of the study '{name}'"
         # A study whose file has only been moved is still the same study.
-        earlier = (output / plan["studies"][name].get("file", "")).resolve()
+        entry = plan["studies"][name]
+        file = entry.get("file", "")
+        if file.startswith(OMITTED) and study.path and file != path_from(output, study.path):
+            is_same = entry["source"] == rewritten_study(study.source, Redaction())
+            return "" if is_same else f"the results of another file of the study '{name}'"
+        earlier = (output / file).resolve()
         if earlier.is_file() and study.path and earlier != study.path.resolve():
             return f"the results of {earlier}"
         return ""

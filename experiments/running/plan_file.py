@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import os
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
 from experiments.costs import calibration
+from experiments.planning.omitted_values import path_from
 from experiments.planning.runs import Stage, plan_document
 from experiments.planning.study import Study
 from experiments.planning.task import Costs, Task
@@ -19,7 +19,7 @@ from experiments.running.stored_steps import add_stored_steps
 
 def _study_entry(study: Study, output: Path, left_out: list[str]) -> dict[str, Any]:
     """All that the report needs of a study from outside the tree."""
-    file = os.path.relpath(study.path or output, output)
+    file = path_from(output, study.path or output)
     return {"title": study.title, "source": study.source, "left_out": [*study.left_out, *left_out], "file": file}
 
 

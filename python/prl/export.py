@@ -8,6 +8,7 @@ import sys
 import warnings
 from collections.abc import Mapping
 from pathlib import Path
+from typing import Any
 
 from safetensors.numpy import save
 
@@ -17,6 +18,7 @@ from prl.network import Network
 from prl.output_file import check_output, write_output
 from prl.own_files import check_own
 from prl.policy_file import PolicyFile, read_policy_file
+from prl.redaction import redacted
 from prl.stored_module import StoredTensor, state_dict_of
 from prl.suite_path import prefer_users_modules
 from prl.table_rows import TableRows
@@ -64,6 +66,11 @@ def _export_module(file: PolicyFile, output: Path, metadata: dict[str, str]) -> 
     write_output(output, _safetensors(tensors, metadata | beside_module))
 
 
+def _typed_parts(header: Mapping[str, Any]) -> dict[str, Any]:
+    """What the user's options have put into a header. The names of observations may only look like paths."""
+    return {key: value for key, value in header.items() if key.startswith(("environment", "network"))}
+
+
 def _check_module(file: PolicyFile, network: str | None, arguments: list[str]) -> None:
     """Builds the module that the user has named, and warns if it no longer computes what was saved."""
     if network is None or "network" not in file.header:
@@ -99,7 +106,7 @@ def main(words: list[str]) -> int:
     check_output(output, [options.policy])
     if not options.output:
         check_own(output)
-    metadata = {"format": "pt", "prl": json.dumps(file.header)}
+    metadata = {"format": "pt", "prl": json.dumps(file.header | redacted(_typed_parts(file.header)))}
     try:
         if "table_states" in file.header:
             notes = TableRows(file.header).export_notes(str(output))

@@ -10,6 +10,7 @@ import pytest
 from matplotlib.figure import Figure
 from program import PRL, ROOT
 
+from experiments.running.archive_file import write_archive
 from plots.figures.drawing import figure_options, style, svg_bytes
 from plots.render.blocks import Row, Table
 from plots.render.files import write_files

@@ -77,6 +77,30 @@ def test_a_script_gets_its_speedup_and_runs_again_only_when_its_code_changes(cal
     assert capsys.readouterr().out.count("train.py") == 6
 
 
+def test_the_folder_has_no_secret_or_path_and_still_resumes(call, tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr("experiments.command.request.REPLICATES", 1)
+    Path("local_module.py").write_text(
+        "import os, sys; print(sys.argv, os.environ['MODE'], os.getcwd())\n"
+        "SECONDS = {'hunter1': 2e-4, 'hunter2': 1e-4}[os.environ['MODE']]"
+    )
+    commands = [f"--command=MODE=hunter{n} N=1 {trainer(1)} --api-key hunter3 {tmp_path}/data" for n in (1, 2)]
+    assert call(*commands) == 0
+    _, rows = report()
+    assert rows["speedup:commands-train_2/commands-train_1"]["value"] == pytest.approx(2)
+    assert "N=1" in records("train_1")[0]["command"]
+    for path in filter(Path.is_file, Path("out").rglob("*")):
+        assert b"hunter" not in path.read_bytes(), path
+        assert path.name == "arguments" or bytes(tmp_path) not in path.read_bytes(), path
+
+    assert call(*commands) == 0
+    assert call(commands[0], commands[1].replace("hunter2", "hunter4")) == 2
+    assert call("--study", "out/study.toml") == 2
+    for number in "123":
+        monkeypatch.setenv(f"VALUE_{number}", f"hunter{number}")
+    assert call("--study", "out/study.toml") == 0
+    assert len(list(Path("out").glob("runs/*.stdout"))) == 2
+
+
 def test_a_fast_row_that_misses_the_target_is_not_recommended(call):
     commands = [trainer(1), trainer(1) + " twin", trainer(4, seed="-1{seed}")]
     assert call(*(f"--command={command}" for command in commands), "--target-return", "5") == 0

@@ -19,6 +19,7 @@ from prl.executable import program
 from prl.modes import worker_counts
 from prl.options import given, typed
 from prl.output_file import check_output, write_output
+from prl.redaction import redacted
 
 _EXAMPLES = """All other options are those of prl train. Examples:
   prl advise --env py:my_env.py:MyEnv --target-return 200 --budget 5m
@@ -101,10 +102,10 @@ def main(words: list[str]) -> int:
         from prl.advice.other_trainers import advise_for  # it imports Gymnasium
 
         found = advise_for(question, trainer)
-    print(json.dumps(found, indent=1) if options.json else f"\n{text(found)}", flush=True)
+    print(json.dumps(redacted(found), indent=1) if options.json else f"\n{text(found)}", flush=True)
     if options.html:
         from prl.advice.page import page  # matplotlib takes half a second
 
-        write_output(options.html, page(found).encode(errors="replace"))
+        write_output(options.html, page(redacted(found)).encode(errors="replace"))
         print(f"wrote {options.html}", file=sys.stderr)
     return 0

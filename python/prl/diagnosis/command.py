@@ -23,6 +23,7 @@ from prl.errors import Error
 from prl.executable import interpreter
 from prl.output_file import check_output, write_output
 from prl.records import Record
+from prl.redaction import redacted
 from prl.user_namespaces import remedy
 
 _START_UP_SECONDS, _UNHOOKED_SECONDS = 120.0, 20.0
@@ -177,13 +178,13 @@ def main(words: list[str]) -> int:
         print("prl: warning: --race is skipped, since it needs one loop that takes all the steps", file=sys.stderr)
     elif options.race:
         found["race"] = race(script, found["run"], watched.start_up_seconds, racing)
-    said = (
-        json.dumps(found, indent=1) if options.json else "\n" + text_of(answer.heading(found), answer.sections(found))
-    )
-    print(said, flush=True)
+    if options.json:
+        print(json.dumps(redacted(found), indent=1), flush=True)
+    else:
+        print("\n" + text_of(answer.heading(found), answer.sections(found)), flush=True)
     if options.html:
         from prl.diagnosis.page import page  # matplotlib takes half a second
 
-        write_output(options.html, page(found).encode(errors="replace"))
+        write_output(options.html, page(redacted(found)).encode(errors="replace"))
         print(f"wrote {options.html}", file=sys.stderr)
     return 0

@@ -1,0 +1,75 @@
+"""What leaves a shared result, and what must stay in it."""
+
+import socket
+import tomllib
+
+import pytest
+
+from experiments.planning.omitted_values import check_complete, restored, tagging
+from prl.redaction import Redaction, redacted, redacted_message, rewritten_study, secrets_in
+
+PRIVATE = [
+    {"command": "ANY_NAME=hunter2 python a.py"},
+    {"command": ["env", "A=1", "B=hunter2", "python"]},
+    {"command": "python a.py --wandb-key 'a hunter2' --api_token=hunter2 +logger.password=hunter2"},
+    {"command": "sh -c 'HF_TOKEN=hunter2 python a.py --token hunter2'"},
+    {"command": "python a.py redis://me:hunter2@db/0 'http://db/?a=1&api_key=hunter2'"},
+    {"command": "'/home/my hunter2/bin/python' --data=/mnt/hunter2 --record ../../hunter2/a.json"},
+    {"env-arg": "a=1\ntoken=a hunter2"},
+    {"environment_arguments": ['login={"password": "hunter2"}', "files=['/a/hunter2', '/b/hunter2']"]},
+    {"environment": "py:/home/hunter2/env.py:Env", "options": {"api-key": "hunter2"}},
+    {"context": {"host_name": "hunter2", "executable": "/home/hunter2/build/step", "flags": "-I/home/hunter2/x"}},
+    {"machine": {"kernel": "Linux 6.1.0-hunter2"}, "hosts": ["hunter2"], "warnings": ["hunter2 is slow"]},
+    {"command": "KEPT=hunter2 a", "failures": {"a.json": "ValueError: hunter2 was refused"}},
+]
+STUDY = """# --token hunter2
+directory = '/home/hunter2/work'
+options = { env-arg = { password = 123456, size = 3 } }
+[groups.a.cells]
+one = { command = "MODE=hunter2 python a.py --key \\"it's hunter2\\"" }
+two.command = [
+  "MODE=hunter3", # the other one
+  "python", "--token", "hunter2",
+]
+"""
+
+
+@pytest.mark.parametrize("document", PRIVATE)
+def test_private_values_are_omitted(document):
+    shared = redacted(document)
+    assert "hunter2" not in str(shared)
+    assert redacted(shared) == shared
+
+
+def test_settings_stay():
+    command = "OMP_NUM_THREADS={4*workers} CUDA_VISIBLE_DEVICES=0,1 /usr/bin/python a.py lr=0.1 --log {output}/a/b"
+    tags = ["Reward / Total reward (mean)", "steps/s", "1/4", "https://example.org/a/b", "obs_key=pixels"]
+    document = {"command": f"{command} --use-token --max-tokens 9", "tags": tags}
+    assert redacted(document) == document
+
+
+def test_a_path_below_the_working_folder_becomes_relative(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    assert redacted({"env": f"py:{tmp_path}/envs/a.py:Env"}) == {"env": "py:./envs/a.py:Env"}
+
+
+def test_printed_secrets_are_omitted(monkeypatch):
+    monkeypatch.setenv("SERVICE_TOKEN", "inherited")
+    secrets = secrets_in({"command": ["env", "N=4", "A=hunter2", "a"]})
+    printed = f"4 \x1b[1mhunter2 inherited {socket.gethostname()}"
+    assert redacted_message(printed, secrets) == "4 \x1b[1m<omitted> <omitted> <omitted>"
+
+
+def test_a_study_stays_toml_and_gets_each_value_back():
+    shared = rewritten_study(STUDY, Redaction())
+    assert "hunter" not in shared and "123456" not in shared
+    assert tomllib.loads(shared)["options"]["env-arg"]["size"] == 3
+
+    tagged = rewritten_study(STUDY, tagging())
+    with pytest.raises(ValueError, match="omit"):
+        check_complete(restored(tagged))
+    given = tomllib.loads(STUDY.replace("123456", '"123456"'))
+    back = tomllib.loads(restored(tagged, given))
+    assert back["directory"] == given["directory"] and back["options"] == given["options"]
+    assert back["groups"]["a"]["cells"]["two"] == given["groups"]["a"]["cells"]["two"]
+    assert back["groups"]["a"]["cells"]["one"]["command"].endswith("""--key 'it'"'"'s hunter2'""")
