@@ -249,7 +249,9 @@ def execute(
         measured = list(map(settling.with_further_runs, stages))
         endings = [ending for pair in zip(stages, measured, strict=True) for ending in endings_of(*pair, task.records)]
         plan = plan_of(task, measured, execution, costs) | {"endings": endings}
-        earlier.replace_by(redacted(plan, [host.name for host in task.hosts]))
+        # The built-in studies have nothing private, and are large.
+        private = {key: plan[key] for key in plan if task.outside or key not in ("cells", "comparisons", "runs")}
+        earlier.replace_by(plan | redacted(private, [host.name for host in task.hosts]))
 
     def judged() -> OpenClaims:
         write_plan()

@@ -26,13 +26,11 @@ _VARIABLE = "a variable that a command begins with"
 _PLACEHOLDER = r"\{(?:\d+ ?\* ?)?(?:workers|one_worker_less|seed|replicate|output)\}"
 _HARMLESS_SETTING = re.compile(rf"(?:(?:-?\d{{1,5}}|{_PLACEHOLDER})(?:[.,]|$))*|true|false", re.IGNORECASE)
 _NO_SECRET = re.compile(rf"true|false|none|null|{OMITTED}.*|", re.IGNORECASE)
+_PUNCTUATION = re.compile("[/=: ]")
 _ASSIGNMENT = re.compile(r"([+-]*[\w.-]+=)(.*)", re.DOTALL)
-_QUOTED = r""""(?:\\.|[^"\\\n])*"|'[^'\n]*'"""
-# NAME=value, --name value, and "name": "value". The lookahead lets a search continue within a value.
-_NAMED_VALUE = re.compile(
-    rf"""(?<![\w.-])(?=(?P<name>[\w.-]+)(?:=|["']? ?[:=] ?(?=["'])|["']: ?|(?P<flag> +))"""
-    rf"""(?P<value>{_QUOTED}|[^\s'"&,;)}}\]]+))"""
-)
+# What comes before the value in NAME=value, "name": "value" and --name value.
+_NAME = re.compile(r"""(?<![\w.-])([\w.-]{1,80})(?:=|["']? ?[:=] ?(?=["'])|["']: ?)|(?<![\w.-])(--[\w.-]+) +(?!--)""")
+_VALUE = re.compile(r""""((?:\\.|[^"\\\n])*)"|'([^'\n]*)'|([^\s'"&,;)}\]]+)""")
 _URL_PASSWORD = re.compile(r"(://[^\s/:@]*:)([^\s/]+)(?=@)")
 _PATH = re.compile(r"""(?:(?<![^\s=:,'"(\[`])|(?<=file://)|(?<=-[IL]))/[\w.~@+-]+/[^\s:;,'"`)\]]*""")
 # A word's first path may contain spaces.
@@ -104,7 +102,7 @@ def rewritten(value: Any, rule: Rule, name: str = "") -> Any:
     if name != "command":
         return rule(value, name)
     try:
-        words = shlex.split(value.replace("\\\n", ""))
+        words = shlex.split(value.replace("\\\n", "")) if re.search(r"""['"\\]""", value) else value.split()
     except ValueError:
         return rule(value, name)
     changed = _rewritten_words(words, rule, name)
@@ -165,13 +163,11 @@ class Redaction:
         text = _URL_PASSWORD.sub(lambda found: found[1] + self._secret(found[2]), text)
         parts = []
         done = 0
-        for found in _NAMED_VALUE.finditer(text):
-            begin, end = found.span("value")
-            is_pair = not found["flag"] or (found["name"].startswith("--") and not found["value"].startswith("--"))
-            if begin < done or not is_pair or not is_secret(found["name"]):
+        for name in _NAME.finditer(text):
+            is_new_secret = name.end() >= done and is_secret(name[1] or name[2])
+            if not is_new_secret or not (value := _VALUE.match(text, name.end())):
                 continue
-            if text[begin] in "'\"":
-                begin, end = begin + 1, end - 1
+            begin, end = value.span(value.lastindex or 0)
             parts += [text[done:begin], self._secret(text[begin:end])]
             done = end
         return "".join([*parts, text[done:]])
@@ -183,6 +179,8 @@ class Redaction:
             return os.path.basename(text)
         if is_secret(name):
             return self._secret(text)
+        if not _PUNCTUATION.search(text):  # Most of a plan's many words end here.
+            return text
         if (assignment := _ASSIGNMENT.fullmatch(text)) and is_secret(assignment[1][:-1]):
             return assignment[1] + self._secret(assignment[2])
         text = self.without_secrets(text)
@@ -248,7 +246,7 @@ def redacted(document: dict[str, Any], hosts: Iterable[str] = ()) -> dict[str, A
     copy: dict[str, Any] = rewritten(document, Redaction())
     aliases: dict[str, str] = {}
     _redact_machines(copy, aliases)
-    if keys := copy.keys() & _MESSAGE_KEYS:
+    if keys := [key for key in _MESSAGE_KEYS if document.get(key)]:
         secrets = secrets_in(document)
         names = [*hosts, *(name for name, alias in aliases.items() if name != alias)]
         for key in keys:
