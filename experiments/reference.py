@@ -2,7 +2,7 @@
 
     python -m experiments.reference --records results/default/records --output results/reference/default/records
 
-The copies have the same content in fewer bytes, rounds as tables (python/prl/row_tables.py). Hosts are renamed host1, host2
+The copies have the same content in fewer bytes, rounds as tables (python/prl/row_tables.py). Hosts are renamed host0, host1
 and so on. Exit status: 0, 2 on bad input.
 """
 

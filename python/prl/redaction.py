@@ -1,7 +1,8 @@
 """Keeps secrets, host names and absolute paths out of the results that people share.
 
-A secret is the value of an option or key whose name matches secret_names.txt, or a URL's password. The variables
-that a command begins with may have any name, so they keep only small numbers, as in OMP_NUM_THREADS={workers}.
+A secret is the value of an option or key whose name matches secret_names.txt. A key like `host` and a URL's login and
+host count as secrets too. The variables that a command begins with may have any name, so they keep only small numbers,
+as in OMP_NUM_THREADS={workers}.
 """
 
 from __future__ import annotations
@@ -25,13 +26,15 @@ Rule = Callable[[str, str], str]
 _VARIABLE = "a variable that a command begins with"
 _PLACEHOLDER = r"\{(?:\d+ ?\* ?)?(?:workers|one_worker_less|seed|replicate|output)\}"
 _HARMLESS_SETTING = re.compile(rf"(?:(?:-?\d{{1,5}}|{_PLACEHOLDER})(?:[.,]|$))*|true|false", re.IGNORECASE)
-_NO_SECRET = re.compile(rf"true|false|none|null|{OMITTED}.*|", re.IGNORECASE)
+_NO_SECRET = re.compile(rf"true|false|none|null|localhost|127\.0\.0\.1|host\d+|{OMITTED}.*|", re.IGNORECASE)
 _PUNCTUATION = re.compile("[/=: ]")
 _ASSIGNMENT = re.compile(r"([+-]*[\w.-]+=)(.*)", re.DOTALL)
 # What comes before the value in NAME=value, "name": "value" and --name value.
 _NAME = re.compile(r"""(?<![\w.-])([\w.-]{1,80})(?:=|["']? ?[:=] ?(?=["'])|["']: ?)|(?<![\w.-])(--[\w.-]+) +(?!--)""")
 _VALUE = re.compile(r""""((?:\\.|[^"\\\n])*)"|'([^'\n]*)'|([^\s'"&,;)}\]]+)""")
-_URL_PASSWORD = re.compile(r"(://[^\s/:@]*:)([^\s/]+)(?=@)")
+_HOST_KEY = re.compile(r"(.*[-_.])?host_?(name)?", re.IGNORECASE)
+# A URL's user and password, and then its host.
+_URL = re.compile(r"""://(?:([^\s'"@]+)@)?([\w.-]*)""")
 _PATH = re.compile(r"""(?:(?<![^\s=:,'"(\[`])|(?<=file://)|(?<=-[IL]))/[\w.~@+-]+/[^\s:;,'"`)\]]*""")
 # A word's first path may contain spaces.
 _LEADING_PATH = re.compile(r"^((?:[+-]*[\w.-]+=)?(?:py:)?)(/[\w.~@+-][^/:;,\n]*/[^:;,'\"\n]*)")
@@ -62,7 +65,7 @@ def _secret_names() -> re.Pattern[str]:
 
 @cache
 def is_secret(name: str) -> bool:
-    return bool(_secret_names().search(name.lstrip("+-")))
+    return bool(_secret_names().search(name.lstrip("+-")) or _HOST_KEY.fullmatch(name))
 
 
 def _rewritten_words(words: Sequence[Any], rule: Rule, name: str) -> list[Any]:
@@ -159,8 +162,12 @@ class Redaction:
     def _secret(self, value: str) -> str:
         return value if _NO_SECRET.fullmatch(value) else self.omit(value)
 
+    def _url(self, found: re.Match[str]) -> str:
+        login = ":".join(map(self._secret, found[1].split(":", 1))) + "@" if found[1] else ""
+        return f"://{login}{self._secret(found[2])}"
+
     def without_secrets(self, text: str) -> str:
-        text = _URL_PASSWORD.sub(lambda found: found[1] + self._secret(found[2]), text)
+        text = _URL.sub(self._url, text)
         parts = []
         done = 0
         for name in _NAME.finditer(text):
@@ -219,33 +226,34 @@ def redacted_message(text: str, secrets: Iterable[str] = (), hosts: Iterable[str
     return re.sub(rf"(?<![^\W_])({'|'.join(map(re.escape, sorted(names, reverse=True)))})(?![^\W_])", OMITTED, text)
 
 
-def _redact_machines(document: Any, aliases: dict[str, str]) -> None:
+def _with_plain_machines(document: Any, aliases: dict[str, str]) -> Any:
     """Renames hosts, and cuts kernel releases down to their version, since one may end with its builder's name."""
 
-    def alias(name: str) -> str:
-        return aliases.setdefault(name, f"host{len(aliases) + 1}")
+    def alias(host: Any) -> Any:
+        if isinstance(host, dict):  # a plan's
+            return host | {"name": alias(host["name"])}
+        return aliases.setdefault(host, f"host{len(aliases)}")
 
-    if isinstance(document, dict):
-        if "machine" in document and isinstance(hosts := document.get("hosts"), list):
-            document["hosts"] = [
-                alias(one) if isinstance(one, str) else one | {"name": alias(one["name"])} for one in hosts
-            ]
-            for rank in document.get("ranks", []):
-                rank["host"] = alias(rank["host"])
-        if "host_name" in document:  # Google Benchmark's
-            document["host_name"] = alias(document["host_name"])
-        if isinstance(document.get("kernel"), str):
-            document["kernel"] = re.sub(r"(\d+\.\d+).*", r"\1", document["kernel"])
-        document = list(document.values())
-    for member in document if isinstance(document, list) else ():
-        _redact_machines(member, aliases)
+    if isinstance(document, list):
+        return [_with_plain_machines(member, aliases) for member in document]
+    if not isinstance(document, dict):
+        return document
+    copy = {key: _with_plain_machines(member, aliases) for key, member in document.items()}
+    if "machine" in copy and isinstance(copy.get("hosts"), list):
+        copy["hosts"] = list(map(alias, copy["hosts"]))
+        for rank in copy.get("ranks", []):
+            rank["host"] = alias(rank["host"])
+    if "host_name" in copy:  # Google Benchmark's
+        copy["host_name"] = alias(copy["host_name"])
+    if isinstance(copy.get("kernel"), str):
+        copy["kernel"] = re.sub(r"(\d+\.\d+).*", r"\1", copy["kernel"])
+    return copy
 
 
 def redacted(document: dict[str, Any], hosts: Iterable[str] = ()) -> dict[str, Any]:
-    """A copy of a record, plan or other result that can be shared. Its hosts are named host1, host2 and so on."""
-    copy: dict[str, Any] = rewritten(document, Redaction())
+    """A copy of a record, plan or other result that can be shared. Its hosts are named host0, host1 and so on."""
     aliases: dict[str, str] = {}
-    _redact_machines(copy, aliases)
+    copy: dict[str, Any] = rewritten(_with_plain_machines(document, aliases), Redaction())
     if keys := [key for key in _MESSAGE_KEYS if document.get(key)]:
         secrets = secrets_in(document)
         names = [*hosts, *(name for name, alias in aliases.items() if name != alias)]

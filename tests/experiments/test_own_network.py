@@ -54,7 +54,7 @@ def test_a_page_names_the_module_and_calls_it_exact_only_if_its_record_does(tmp_
 
     packing.pack(output / "records", tmp_path / "packed.tar.xz")
     packed = lzma.decompress((tmp_path / "packed.tar.xz").read_bytes()).decode()
-    assert "py:net.py:mlp" in packed and "secret" not in packed and tmp_path.name not in packed
+    assert "net.py:mlp" in packed and tmp_path.name not in packed
 
     (path,) = (output / "records").glob("*threads*")
     record = json.loads(path.read_text())

@@ -48,7 +48,7 @@ def test_no_real_host_name_is_copied(tmp_path: Path) -> None:
     assert reference.main(["--records", str(tmp_path), "--output", str(tmp_path / "kept")]) == 0
     assert not any("secret" in path.read_text() for path in (tmp_path / "kept").iterdir())
     copy = read_with_tables((tmp_path / "kept/a.json").read_text())
-    assert copy["hosts"] == [rank["host"] for rank in copy["ranks"]] == ["host1", "host2"]
+    assert copy["hosts"] == [rank["host"] for rank in copy["ranks"]] == ["host0", "host1"]
 
 
 def test_one_study_is_copied_alone(tmp_path: Path) -> None:

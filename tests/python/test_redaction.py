@@ -15,6 +15,7 @@ PRIVATE = [
     {"command": "sh -c 'HF_TOKEN=hunter2 python a.py --token hunter2'"},
     {"command": "python a.py redis://me:hunter2@db/0 'http://db/?a=1&api_key=hunter2'"},
     {"command": "'/home/my hunter2/bin/python' --data=/mnt/hunter2 --record ../../hunter2/a.json"},
+    {"command": "python a.py --db-host hunter2 tcp://hunter2.example:80"},
     {"env-arg": "a=1\ntoken=a hunter2"},
     {"environment_arguments": ['login={"password": "hunter2"}', "files=['/a/hunter2', '/b/hunter2']"]},
     {"environment": "py:/home/hunter2/env.py:Env", "options": {"api-key": "hunter2"}},
@@ -43,7 +44,7 @@ def test_private_values_are_omitted(document):
 
 def test_settings_stay():
     command = "OMP_NUM_THREADS={4*workers} CUDA_VISIBLE_DEVICES=0,1 /usr/bin/python a.py lr=0.1 --log {output}/a/b"
-    tags = ["Reward / Total reward (mean)", "steps/s", "1/4", "https://example.org/a/b", "obs_key=pixels"]
+    tags = ["Reward / Total reward (mean)", "steps/s", "1/4", "http://localhost/a/b", "obs_key=pixels"]
     document = {"command": f"{command} --use-token --max-tokens 9", "tags": tags}
     assert redacted(document) == document
 
