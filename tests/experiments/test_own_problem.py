@@ -92,6 +92,15 @@ def test_edits_are_kept_and_other_options_are_refused(task_for):
     assert path.read_text() == edited
 
 
+def test_the_file_omits_a_secret_and_the_runs_get_it(task_for):
+    words = ["--env-arg", "token=it's hunter2", "--env-arg", "data=/mnt/hunter2/maps", "--budget", "30s"]
+    first = task_for(*words)
+    assert "hunter2" not in first.outside.path.read_text()
+    assert all(set(words[:4]) <= set(run.arguments) for run in runs_of(first))
+    again = task_for(*words)
+    assert runs_of(again) == runs_of(first) and again.outside.left_out == first.outside.left_out
+
+
 def test_options_come_back_from_the_file_as_they_were_typed():
     words = ["--env", "py:my é.py:E", "--env-arg", 'a={"b": "\\"}', "--env-arg", "c={d}", "--initial-log-std", "-1"]
     words += ["--network", "py:net.py:make", "--network-arg", "sizes=[8, 8]", "--network-arg", "name={e}"]
