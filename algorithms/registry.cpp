@@ -9,6 +9,7 @@
 #include "algorithms/presets/atari.hpp"
 #include "algorithms/presets/benchmark.hpp"
 #include "algorithms/presets/cleanrl.hpp"
+#include "algorithms/presets/default.hpp"
 #include "algorithms/presets/solve.hpp"
 #include "algorithms/presets/stable.hpp"
 #include "algorithms/presets/zoo.hpp"
@@ -107,7 +108,10 @@ std::vector<RulePreset> presets_of(std::string_view rule, std::string_view envir
   for (const auto& published : {cleanrl_preset(defaults, actions), zoo_preset(defaults, environment)}) {
     if (published) presets.push_back(*published);
   }
-  for (const RulePreset& stable : stable_presets(presets, environment)) presets.push_back(stable);
+  for (const RulePreset& stable : stable_presets(presets, environment)) {
+    presets.push_back(stable);
+    if (stable.name == "apex-stable") presets.push_back(as_default(stable));
+  }
   for (const RulePreset& atari : atari_presets(defaults)) presets.push_back(atari);
   if (const auto library = sb3_defaults(defaults, actions)) {
     presets.push_back(*library);
@@ -115,6 +119,7 @@ std::vector<RulePreset> presets_of(std::string_view rule, std::string_view envir
   }
   if (const auto solving = solve_preset(defaults, environment, actions)) presets.push_back(*solving);
   if (const auto timed = benchmark_preset(defaults, environment, actions)) presets.push_back(*timed);
+  presets.insert(presets.begin(), default_preset(presets, environment));
   return presets;
 }
 

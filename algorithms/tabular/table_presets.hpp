@@ -24,8 +24,8 @@ inline constexpr TablePreset kDefaultOfRollouts = {.name = "table",
                                                    .step_size = "power:0.6",
                                                    .epsilon = "total:1:0.1:100000"};
 
-inline constexpr TablePreset kDefaultOfAgents = {.name = "basic",
-                                                 .description = "the default of the built-in tasks; too short for Taxi",
+inline constexpr TablePreset kBasicTable = {.name = "basic",
+                                                 .description = "a constant epsilon; too short for Taxi",
                                                  .steps = 100'000,
                                                  .step_size = "power:0.8",
                                                  .epsilon = "constant:0.1"};
@@ -37,6 +37,8 @@ inline constexpr TablePreset kTunedTable = {.name = "tuned",
                                             .epsilon = "linear:1:0.1:50%",
                                             .local_updates = 256};
 
-inline constexpr std::array kTablePresets = {kDefaultOfRollouts, kDefaultOfAgents, kTunedTable};
+inline constexpr TablePreset kDefaultOfAgents = kTunedTable;
+
+inline constexpr std::array kTablePresets = {kDefaultOfRollouts, kBasicTable, kTunedTable};
 
 }  // namespace prl

@@ -44,7 +44,7 @@ WORKLOADS = (
     (_TWO, "--env gym:Acrobot-v1 --preset cleanrl --envs 8", ""),
     (_TWO, "--algorithm sac --env Pendulum-v1 --preset fast --step-cost busy:100us", ""),
     (_BLOCKING, "--env Acrobot-v1 --preset cleanrl --envs 16 --step-cost busy:1ms", ""),
-    (_BLOCKING, "--algorithm a2c --env CartPole-v1 --step-cost busy:1ms:lognormal:1", ""),
+    (_BLOCKING, "--algorithm a2c --env CartPole-v1 --preset tuned --step-cost busy:1ms:lognormal:1", ""),
     (_BLOCKING, "--env Pendulum-v1 --preset d4 --steps-per-round 512 --step-cost busy:500us", ""),
     (_HOSTS, "--env Pendulum-v1 --preset d4 --steps-per-round 512", "1gbit"),
     (_HOSTS, "--env Pendulum-v1 --preset d4 --steps-per-round 128", "100mbit"),

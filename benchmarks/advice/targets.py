@@ -34,7 +34,7 @@ WORKLOADS = (
     ("--algorithm a2c --env CartPole-v1 --preset stable --step-cost wait:500us --steps 200k", 475),
     ("--algorithm dqn --env CartPole-v1 --preset stable", 475),
     ("--algorithm sac --env Pendulum-v1 --preset fast --step-cost wait:2ms --steps 20k", -250),
-    ("--algorithm trpo --env Acrobot-v1 --step-cost wait:500us", -100),
+    ("--algorithm trpo --env Acrobot-v1 --preset zoo --step-cost wait:500us", -100),
     (f"{OUTSIDE}:remote --env-arg name=CartPole-v1 --env-arg seconds=0.001 --preset sb3-defaults --steps 40k", 200),
     (f"{OUTSIDE}:minigrid --preset cleanrl --steps 60k", 0.9),
     (f"{OUTSIDE}:minatar --preset fast --steps 200k", 3),

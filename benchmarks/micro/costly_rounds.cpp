@@ -119,6 +119,7 @@ void register_table(const std::string& algorithm) {
   for (const auto collect : {CollectMode::kSerial, CollectMode::kThreads, CollectMode::kProcesses, CollectMode::kMpi}) {
     for (const int workers : counts_of(collect)) {
       TabularOptions options;
+      options.base.preset = kBasicTable.name;
       options.algorithm = algorithm;
       options.step_cost = "busy:1us";
       options.base.collect = collect;

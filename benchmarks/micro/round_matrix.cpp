@@ -33,8 +33,9 @@ TrainOptions options_of(const Cell& cell, int workers) {
   options.algorithm = cell.algorithm;
   RunConfiguration& c = options.base;
   c.environment = example_environment(cell.algorithm);
+  // The algorithm's fastest preset, or else its first named one.
   for (const RulePreset& preset : presets_of(cell.algorithm, c.environment)) {
-    if (preset.name == "fast") c.preset = preset.name;
+    if (preset.name == "fast" || (c.preset.empty() && !is_default_preset(preset.name))) c.preset = preset.name;
   }
   c.warmup_rounds = 1;
   set_mode(cell.mode, workers, c);
@@ -157,6 +158,7 @@ bool has_local_agents(const TabularCell& cell) {
 // A GPU's threads would queue for FrozenLake's 64 cells, so these rows and their serial row have a larger table.
 void register_gpu_table(const TabularCell& cell) {
   TabularOptions options;
+  options.base.preset = kBasicTable.name;
   options.algorithm = name_of(cell.rule);
   options.base.experience = cell.experience;
   options.base.environment = "RandomMdp-S4096-A4";
@@ -178,6 +180,7 @@ void register_gpu_table(const TabularCell& cell) {
 
 void register_cell(const TabularCell& cell, int workers, Schedule schedule) {
   TabularOptions options;
+  options.base.preset = kBasicTable.name;
   options.schedule = schedule;
   if (has_local_agents(cell)) options.base.local_updates = kLocalAgentSteps;
   options.algorithm = name_of(cell.rule);

@@ -154,7 +154,7 @@ std::vector<SteadyLoop> chosen_loops(bool brief) {
       stepping("rmsprop", OptimiserKind::kRmsProp)};
 }
 
-// An algorithm without a chosen loop gets one with its default preset.
+// An algorithm without a chosen loop gets one with its first named preset, which follows the default.
 std::vector<SteadyLoop> all_loops(bool brief) {
   constexpr int kStepsPerRound = 208;
   std::vector<SteadyLoop> loops = chosen_loops(brief);
@@ -163,7 +163,7 @@ std::vector<SteadyLoop> all_loops(bool brief) {
     const auto is_its_loop = [&](const SteadyLoop& loop) { return loop.name.starts_with(rule + "/update/"); };
     if (std::ranges::any_of(loops, is_its_loop)) continue;
     const std::string environment = example_environment(rule);
-    const std::string preset(presets_of(rule, environment).front().name);
+    const std::string preset(presets_of(rule, environment).at(1).name);
     loops.push_back(learning(brief, rule, preset, environment, kStepsPerRound));
   }
   return loops;

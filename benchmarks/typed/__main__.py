@@ -112,7 +112,7 @@ def pool() -> Samples:
     """Compares prl's collection with a bare EnvPool. One hidden unit makes inference negligible; reset steps count."""
 
     def ours(count: int, seed: int) -> float:
-        options = f"--envs {count} --hidden 1 --epochs 1 --steps-per-round {256 * count} --rounds 9"
+        options = f"--preset d4 --envs {count} --hidden 1 --epochs 1 --steps-per-round {256 * count} --rounds 9"
         return rate(train("pool", seed, options), "collect")
 
     def alone(count: int, seed: int) -> float:
@@ -129,7 +129,7 @@ def pool() -> Samples:
 
 def doom() -> Samples:
     """Trains one seed, and gives the mean returns of training episodes in the first and in the last round."""
-    options = "--steps 32768 --steps-per-round 1024 --minibatch 128 --epochs 2 --normalise-rewards true"
+    options = "--preset atari --steps 32768 --steps-per-round 1024 --minibatch 128 --epochs 2 --normalise-rewards true"
     record = train(
         "doom",
         SEEDS[0],
@@ -147,7 +147,7 @@ PARTS: dict[str, Callable[[], Samples]] = {
         "the same by an MLP": returns("no_velocities", "--preset lstm --recurrent none --steps 300000"),
     },
     "lstm-speed": lstm_speed,
-    "grid": lambda: {"return": returns("grid", "")},
+    "grid": lambda: {"return": returns("grid", "--preset symbols")},
     "doom": doom,
     "pool": pool,
 }

@@ -40,7 +40,7 @@ _RUN = (
     f"--workers {WORKERS} --schedule free-running --env CartPole-v1 --envs 12 --step-cost wait:100us "
     f"--hidden 16,16 --steps-per-round {_STEPS_PER_ROUND} --warmup-rounds {_WARMUP_ROUNDS} --progress none"
 )
-_TABULAR_RUN = f"--algorithm q-learning --workers {WORKERS} --schedule free-running --env Taxi-v4 --progress none"
+_TABULAR_RUN = f"--algorithm q-learning --preset basic --workers {WORKERS} --schedule free-running --env Taxi-v4 --progress none"
 _TIMEOUT_SECONDS = 120.0
 _LEAVING_SECONDS = 2.0
 _DAEMON_LEAVING_SECONDS = 10.0  # of Open MPI's, which leaves after two seconds where a rank was killed
@@ -85,14 +85,14 @@ class Mode:
 
 
 MODES = {
-    "actors": Mode("--algorithm a2c", True),
-    "actors-ppo": Mode("--algorithm ppo --epochs 2", True),
-    "actors-dqn": Mode("--algorithm dqn --learning-starts 0 --batch 32 --train-every 8", True),
-    "mpi-actors": Mode("--algorithm a2c", True, True),
-    "hogwild": Mode("--algorithm a2c --agreement hogwild"),
-    "server": Mode("--algorithm a2c --agreement server --merge-rate 0.5"),
-    "server-gradients": Mode("--algorithm a2c --agreement server --server-takes gradients"),
-    "pairs": Mode("--algorithm a2c --agreement gossip"),
+    "actors": Mode("--algorithm a2c --preset tuned", True),
+    "actors-ppo": Mode("--algorithm ppo --preset d4 --epochs 2", True),
+    "actors-dqn": Mode("--algorithm dqn --preset tuned --learning-starts 0 --batch 32 --train-every 8", True),
+    "mpi-actors": Mode("--algorithm a2c --preset tuned", True, True),
+    "hogwild": Mode("--algorithm a2c --preset tuned --agreement hogwild"),
+    "server": Mode("--algorithm a2c --preset tuned --agreement server --merge-rate 0.5"),
+    "server-gradients": Mode("--algorithm a2c --preset tuned --agreement server --server-takes gradients"),
+    "pairs": Mode("--algorithm a2c --preset tuned --agreement gossip"),
     "table-agents": Mode("--agents 6 --step-cost wait:100us", tabular=True),
     "table-server": Mode("--experience model --agreement server --local-updates 10", tabular=True, steps_factor=200),
     "table-pairs": Mode("--experience model --agreement gossip --local-updates 10", tabular=True, steps_factor=200),

@@ -19,9 +19,9 @@ struct Shorthand {
   Agreement agreement;
 };
 
-constexpr std::array kShorthands = {Shorthand{"a3c", "a2c", "stable", Agreement::kHogwild},
-                                    Shorthand{"impala", "vtrace", "stable", Agreement::kNone},
-                                    Shorthand{"ape-x", "dqn", "apex-stable", Agreement::kNone}};
+constexpr std::array kShorthands = {Shorthand{"a3c", "a2c", "default", Agreement::kHogwild},
+                                    Shorthand{"impala", "vtrace", "default", Agreement::kNone},
+                                    Shorthand{"ape-x", "dqn", "apex-default", Agreement::kNone}};
 
 // The names of sb3-contrib's variants of PPO.
 constexpr const char* kRecurrentPpo = "recurrent-ppo";

@@ -46,7 +46,7 @@ std::string written_sb3_keyword(const TrainOptions& options) {
 
 }  // namespace
 
-std::vector<std::string> preset_warnings(const RulePreset& preset, bool preset_was_named, const TrainOptions& options,
+std::vector<std::string> preset_warnings(const RulePreset& preset, const TrainOptions& options,
                                          const EnvironmentInfo& environment) {
   const std::vector<RulePreset> presets = presets_of(options.algorithm, environment.name, environment.action_kind());
   const auto suits = [&presets](std::string_view name) {
@@ -54,7 +54,7 @@ std::vector<std::string> preset_warnings(const RulePreset& preset, bool preset_w
     return found != presets.end() && found->caveat.empty();
   };
   std::vector<std::string> warnings;
-  if (!preset.caveat.empty() && (preset_was_named || preset.name == "zoo")) {
+  if (!preset.caveat.empty()) {
     const char* const remedy = suits("zoo") ? "--preset zoo has published ones" : "prl tune can search for better ones";
     warnings.push_back(
         fmt::format("--preset {} on {}: {}; {}", preset.name, options.base.environment, preset.caveat, remedy));
@@ -71,11 +71,6 @@ std::vector<std::string> preset_warnings(const RulePreset& preset, bool preset_w
   if (!environment.image) warn_of(written_cleanrl_option(options), "CleanRL", "cleanrl");
   warn_of(written_sb3_keyword(options), "Stable-Baselines3", environment.image ? "sb3-atari" : "sb3-defaults");
   return warnings;
-}
-
-void print_preset_hint(const TrainOptions& options, const RunConfiguration& c) {
-  if (options.given.contains("--preset") || c.preset != "d4" || c.environment != "Pendulum-v1") return;
-  fmt::print("  hint        d4 has a report's settings, which learn slowly: --preset tuned solves Pendulum-v1\n");
 }
 
 }  // namespace prl

@@ -40,10 +40,11 @@ std::string newest_return(const TrainingResult& so_far) {
 
 }  // namespace
 
-Progress::Progress(ProgressStyle style, long rounds, int warmup_rounds, long rounds_before)
+Progress::Progress(ProgressStyle style, long rounds, int warmup_rounds, long rounds_before, long step_budget)
     : enabled_(style != ProgressStyle::kNone),
       rewrite_(style == ProgressStyle::kAuto && ::isatty(STDERR_FILENO) != 0),
       rounds_(rounds),
+      step_budget_(step_budget),
       warmup_rounds_(warmup_rounds),
       counted_before_(std::max(0L, rounds_before - warmup_rounds)),
       counted_from_seconds_(monotonic_seconds()),
@@ -52,13 +53,20 @@ Progress::Progress(ProgressStyle style, long rounds, int warmup_rounds, long rou
 Progress::~Progress() { finish(); }
 
 std::string Progress::line(long rounds_done, const TrainingResult& so_far) const {
-  const long all_rounds = rounds_ + warmup_rounds_;
-  std::string text =
-      fmt::format("round {}/{}  {} steps", rounds_done, all_rounds, so_far.warmup_steps + so_far.environment_steps);
+  const long steps = so_far.warmup_steps + so_far.environment_steps;
+  std::string text = fmt::format("round {}/{}  {} steps", rounds_done, rounds_ + warmup_rounds_, steps);
+  if (step_budget_ > 0) {
+    text = fmt::format("round {}  {}/{} steps", rounds_done, steps, so_far.warmup_steps + step_budget_);
+  }
   const long counted = rounds_done - warmup_rounds_;
   if (counted <= 0) return text + "  warming up";
+  long rounds_left = rounds_ - counted;
+  if (step_budget_ > 0) {
+    const long mean_steps_of_round = std::max(1L, so_far.environment_steps / counted);
+    rounds_left = std::clamp((step_budget_ - so_far.environment_steps) / mean_steps_of_round, 0L, rounds_left);
+  }
   const double elapsed = monotonic_seconds() - counted_from_seconds_;
-  const double left = elapsed / static_cast<double>(counted - counted_before_) * static_cast<double>(rounds_ - counted);
+  const double left = elapsed / static_cast<double>(counted - counted_before_) * static_cast<double>(rounds_left);
   return text +
          fmt::format("  {:.0f} steps/s{}  {} left", so_far.steps_per_second(), newest_return(so_far), as_time(left));
 }
@@ -67,7 +75,8 @@ void Progress::show(long rounds_done, const TrainingResult& so_far) {
   if (!enabled_) return;
   const double now = monotonic_seconds();
   if (rounds_done <= warmup_rounds_) counted_from_seconds_ = now;  // Warm-up rounds say nothing about the others' time.
-  const bool last = rounds_done == rounds_ + warmup_rounds_;
+  const bool has_spent_budget = step_budget_ > 0 && so_far.environment_steps >= step_budget_;
+  const bool last = has_spent_budget || rounds_done == rounds_ + warmup_rounds_;
   if (!last && now - last_seconds_ < (rewrite_ ? kSecondsBetweenRewrites : kSecondsBetweenPlainLines)) return;
   last_seconds_ = now;
   std::string text = line(rounds_done, so_far);

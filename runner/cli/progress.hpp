@@ -12,8 +12,8 @@ enum class ProgressStyle { kAuto, kPlain, kNone };
 class Progress {
  public:
   // Writes to standard error; kAuto rewrites the line if that is a terminal. `rounds_before`: done by another process,
-  // warm-up rounds included.
-  Progress(ProgressStyle style, long rounds, int warmup_rounds, long rounds_before);
+  // warm-up rounds included. A `step_budget` above 0 ends the run before its `rounds`.
+  Progress(ProgressStyle style, long rounds, int warmup_rounds, long rounds_before, long step_budget = 0);
   // As finish(): an error that ends the run is reported on a line of its own.
   ~Progress();
   Progress(const Progress&) = delete;
@@ -32,6 +32,7 @@ class Progress {
   bool rewrite_;
   bool open_line_ = false;
   long rounds_;
+  long step_budget_;
   int warmup_rounds_;
   long counted_before_;  // by another process
   double counted_from_seconds_;

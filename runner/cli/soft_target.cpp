@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "runner/cli/preset_choice.hpp"
 #include "runner/cli/stored_settings.hpp"
 
 namespace prl {
@@ -16,11 +17,6 @@ constexpr float kSmallTau = 0.1F;
 constexpr double kUsualTargetLag = 2000.0;
 // Values travel back by about one step for each lag, so a run needs many lags.
 constexpr double kFewestTargetLags = 10.0;
-
-// These presets promise another library's meaning of every option.
-bool is_preset_of_library(std::string_view name) {
-  return name == "zoo" || name == "cleanrl" || name.starts_with("sb3-");
-}
 
 }  // namespace
 

@@ -10,6 +10,7 @@
 #include "runner/cli/option_values.hpp"
 #include "runner/cli/shared_options.hpp"
 #include "runner/cli/stored_settings.hpp"
+#include "runner/io/checkpoint_file.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
 namespace prl {
@@ -109,6 +110,16 @@ void check_subsets(const TabularConfiguration& c) {
   }
 }
 
+// Whether the run resumes a checkpoint of the first releases, which had only the settings of preset basic.
+bool predates_presets(const std::filesystem::path& resume) {
+  if (resume.empty()) return false;
+  bool has_preset = false;
+  CheckpointFile("--resume", resume).read_header([&has_preset](const Json& header) {
+    has_preset = header.contains(Json::json_pointer("/options/preset"));
+  });
+  return !has_preset;
+}
+
 }  // namespace
 
 std::string table_preset_help(const TablePreset& usual) {
@@ -143,6 +154,7 @@ void add_tabular_options(CLI::App& command, TabularOptions& options) {
 
 TabularConfiguration configure(const TabularOptions& options) {
   TabularConfiguration c = options.base;
+  if (c.preset == kDefaultOfAgents.name && predates_presets(c.checkpoint.resume)) c.preset = kBasicTable.name;
   const TablePreset& preset = table_preset(c.preset);
   const long steps = options.steps.value_or(preset.steps);
   if (steps < 1 || steps > kMostTableSteps) {

@@ -7,7 +7,7 @@
 namespace prl {
 
 TensorBoardLog::TensorBoardLog(const std::filesystem::path& folder, const RunConfiguration& configuration)
-    : file_(folder), rounds_(configuration.rounds) {
+    : file_(folder), rounds_(configuration.fewest_rounds()) {
   if (!configuration.checkpoint.resumed) return;
   const TrainingResult& before = configuration.checkpoint.resumed->reached().so_far;
   file_.mark_restart(before.warmup_steps + before.environment_steps + 1);

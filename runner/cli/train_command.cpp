@@ -21,7 +21,6 @@
 #include "runner/cli/lag_report.hpp"
 #include "runner/cli/learner_report.hpp"
 #include "runner/cli/memory_demand.hpp"
-#include "runner/cli/preset_warnings.hpp"
 #include "runner/cli/progress.hpp"
 #include "runner/cli/replay_check.hpp"
 #include "runner/cli/rollout_hints.hpp"
@@ -182,7 +181,7 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   const auto train = [&](RoundRunner& rounds) {
     for (const std::string& warning : configuration.warnings) print_warning(warning);
     Progress progress(options.progress, configuration.rounds_to_run(), configuration.warmup_rounds,
-                      rounds_done_before(configuration));
+                      rounds_done_before(configuration), configuration.step_budget);
     const double start_up_seconds = monotonic_seconds() - begin;
     if (other) other->hand_over_learner(rounds);
     std::optional<TensorBoardLog> board;
@@ -252,7 +251,6 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
       print_rollout_hint(configuration, result, outputs.contention().total());
     }
     print_learner_limit(configuration);
-    print_preset_hint(options, configuration);
     print_replay_hint(configuration, result);
     outputs.contention().print();
     print_files({options.record, options.save_policy, options.save_best_policy, configuration.checkpoint.file,

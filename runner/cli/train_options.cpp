@@ -13,12 +13,14 @@
 #include "envs/registry.hpp"
 #include "parallel/transport/mpi/mpi_spawner.hpp"
 #include "parallel/transport/usable_cores.hpp"
+#include "runner/cli/action_rescaling.hpp"
 #include "runner/cli/auto_workers.hpp"
 #include "runner/cli/environment_options.hpp"
 #include "runner/cli/fit_advice.hpp"
 #include "runner/cli/network_options.hpp"
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
+#include "runner/cli/preset_choice.hpp"
 #include "runner/cli/preset_warnings.hpp"
 #include "runner/cli/shared_options.hpp"
 #include "runner/cli/table_rollout_options.hpp"
@@ -49,7 +51,9 @@ void add_run_options(CLI::App& command, TrainOptions& o) {
   add_value(command, "--env", c.environment, "NAME", "see prl list; gym:ID; py:FILE:CALLABLE");
   add_environment_options(command, c.environment_options);
   add_value(command, "--rescale-actions", c.environment_options.rescale_actions, "true|false",
-            "the policy acts in [-1, 1], which is mapped to the bounds of a Python environment's Box");
+            "the policy acts in [-1, 1], which is mapped to the bounds of a Python environment's Box [where those "
+            "are far from it]")
+      ->default_str("");
   add_value(command, "--action-masks", c.environment_options.action_masks, "true|false",
             "take only legal actions, where a Python environment has a mask");
   add_choice<std::string>(
@@ -58,9 +62,8 @@ void add_run_options(CLI::App& command, TrainOptions& o) {
       "which images get a CNN and are not flattened: all but small symbolic ones, all, those from 36x36, one that "
       "is the whole observation, or none [auto]");
   add_network_options(command, c.module);
-  add_value(command, "--preset", c.preset, "NAME",
-            "hyperparameters and network (see prl list) [ppo: d4, the settings of a report that prl reproduces]");
-  add_value(command, "--steps", o.steps, kWhole, "environment steps, in whole rounds [100000]");
+  add_value(command, "--preset", c.preset, "NAME", "hyperparameters and network (see prl list) [default]");
+  add_value(command, "--steps", o.steps, kWhole, "environment steps, in whole rounds [100000; see docs/algorithms.md]");
   add_value(
       command, "--rounds", o.rounds, kWhole,
       "rounds in total, instead of --steps; with whole episodes, --steps counts the most steps that they can take");
@@ -138,17 +141,6 @@ void add_output_options(CLI::App& command, TrainOptions& o) {
       ->check(file_name());
   add_value(command, "--tensorboard", o.tensorboard, "DIR", "log returns, losses and throughput")->check(file_name());
   add_value(command, "--trace", o.trace, "FILE", "write a timeline of all workers")->check(file_name());
-}
-
-RulePreset known_preset(std::string_view rule, const std::string& name, const EnvironmentInfo& environment) {
-  std::vector<RulePreset> presets = presets_of(rule, environment.name, environment.action_kind());
-  if (name.empty()) return std::move(presets.front());
-  std::vector<std::string> names;
-  for (RulePreset& preset : presets) {
-    if (preset.name == name) return std::move(preset);
-    names.emplace_back(preset.name);
-  }
-  throw UsageError(unknown_name("--preset", name, names));
 }
 
 void require_images(const std::string& algorithm, const std::string& environment) {
@@ -233,7 +225,9 @@ void set_length(const TrainOptions& options, RulePreset preset, const Environmen
     require_length("--rounds", *options.rounds, kMostSteps / c.steps_per_round);
     c.rounds = *options.rounds;
   } else {
-    const long all = options.steps.value_or(options.table ? kDefaultTableSteps : kDefaultSteps);
+    long usual = options.table ? kDefaultTableSteps : kDefaultSteps;
+    if (is_default_preset(c.preset)) usual = default_steps(c.rule, info.name);
+    const long all = options.steps.value_or(usual);
     require_length("--steps", all, kMostSteps);
     c.rounds = (all - 1) / c.steps_per_round + 1;
   }
@@ -353,20 +347,9 @@ RunConfiguration configure(const TrainOptions& typed) {
   for (const auto& [source, space] : trained_spaces) {
     std::ranges::copy(space.check(info, source), std::back_inserter(c.warnings));
   }
-  if (info.image) {
-    if (c.module.name.empty()) require_images(options.algorithm, c.environment);
-    if (typed.base.preset.empty() && descriptor_of(default_setting(options.algorithm)).capabilities.images) {
-      c.preset = c.preset.starts_with("apex") ? "apex-atari" : c.preset.starts_with("sb3") ? "sb3-atari" : "atari";
-    }
-  } else if (c.preset.empty() && options.algorithm == "ppo" &&
-             given_setting<std::string>(options, "recurrent") == "lstm") {
-    c.preset = "lstm";
-  } else if (c.preset.empty() && options.algorithm == "ppo" && info.images_choice == "none" &&
-             options.base.environment_options.images == "auto") {
-    c.preset = "symbols";
-  }
-  RulePreset preset = known_preset(options.algorithm, c.preset, info);
-  std::ranges::copy(preset_warnings(preset, !c.preset.empty(), options, info), std::back_inserter(c.warnings));
+  if (info.image && c.module.name.empty()) require_images(options.algorithm, c.environment);
+  RulePreset preset = choose_preset(typed, options, info);
+  std::ranges::copy(preset_warnings(preset, options, info), std::back_inserter(c.warnings));
   c.preset = preset.name;
   c.network = preset.network = info.fitted(preset.network);
   c.network.device = c.device == Device::kCuda && c.gpu_kernels == GpuKernels::kHost ? Device::kEmulated : c.device;
@@ -383,6 +366,7 @@ RunConfiguration configure(const TrainOptions& typed) {
     give_each_worker_an_environment(c);
   }
   if (preset.stagger_resets && !options.given.contains("--stagger-resets")) c.stagger_resets = true;
+  fit_default_sizes(options, preset, c);
   c.rule = preset.setting;
   apply_rule_options(options.settings, c);
   if (!options.given.contains("--evaluation-action") && is_atari_game(c.environment)) {
@@ -390,6 +374,9 @@ RunConfiguration configure(const TrainOptions& typed) {
   }
   if (c.network.device != Device::kCpu) choose_autograd(options, c);
   fit_network(c);
+  if (!options.given.contains("--rescale-actions") && !c.environment_options.rescale_actions) {
+    rescale_actions_if_needed(c);
+  }
   take_module(options, c);
   warn_of_unused_layers(options, c);
   warn_of_unused_inputs(typed, info, c);

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "algorithms/presets/default.hpp"
 #include "algorithms/tabular/table_presets.hpp"
 #include "envs/registry.hpp"
 #include "runner/cli/cleanrl_options.hpp"
@@ -22,7 +23,6 @@ class App;
 
 namespace prl {
 
-inline constexpr long kDefaultSteps = 100'000;
 inline constexpr long kDefaultTableSteps = kDefaultOfRollouts.steps;
 
 // As given. An empty optional leaves the preset's value.

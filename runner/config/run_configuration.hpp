@@ -174,6 +174,8 @@ struct RunConfiguration {
   OnMaxLag on_max_lag = OnMaxLag::kWait;
   bool auto_workers = false;  // `workers` and `learner_threads` are then the most that the run may choose
   ExchangeOrder order = ExchangeOrder::kArrival;
+  // A run of whole episodes ends once it has taken these steps, and `rounds` is only a bound. 0: it takes all rounds.
+  long step_budget = 0;
 
   std::string_view algorithm() const { return name_of(rule); }
   int steps_per_environment() const { return steps_per_round / environments; }
@@ -181,7 +183,9 @@ struct RunConfiguration {
   int steps_per_segment() const { return steps_per_round / mode_of(*this).batches_per_round; }
   // Whole episodes a round, all environments together; 0 for rules whose rounds are a fixed number of steps.
   int episodes_per_round() const { return needs_of(rule).episodes; }
-  long steps() const { return rounds * steps_per_round; }
+  long steps() const { return step_budget > 0 ? step_budget : rounds * steps_per_round; }
+  long fewest_rounds() const { return (steps() - 1) / steps_per_round + 1; }
+  bool has_spent_budget(long steps_taken) const { return step_budget > 0 && steps_taken >= step_budget; }
   // Counted rounds after which the run ends.
   long rounds_to_run() const { return checkpoint.stop_after > 0 ? checkpoint.stop_after : rounds; }
   double merge_rate_or_mean() const { return merge_rate.value_or(1.0 / workers); }

@@ -103,7 +103,7 @@ void RunStatistics::after_round(long round, const RoundOutcome& outcome) {
     result_.curve.push_back({steps, counted_seconds_.total(), outcome.training_episodes, outcome.training_return_sum,
                              *std::max_element(outcome.worker_steps.begin(), outcome.worker_steps.end()), std::nullopt,
                              outcome.members, counted});
-    if (DiagnosticsLog::due(counted, configuration_.rounds))
+    if (DiagnosticsLog::due(counted, configuration_.fewest_rounds()))
       result_.diagnostics.add(counted, steps, rounds_.diagnostics());
   }
   if (outcome.steps_to_solved && !result_.first_episode_above) {

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
 import numpy as np
@@ -16,6 +16,16 @@ from prl.errors import MEASURE_OWN_TRAINER
 
 Reader = Callable[[NDArray[np.float32]], Any]
 _MOST_CHOICES = 4096
+
+
+class SharedBox(spaces.Box):
+    """The action space that agents with unequal Boxes share. It spans all of theirs."""
+
+    def __init__(self, boxes: Sequence[Any]) -> None:
+        low = min(float(box.low.min()) for box in boxes)
+        high = max(float(box.high.max()) for box in boxes)
+        super().__init__(low, high, (max(box.low.size for box in boxes),))
+        self.agent_bounds = [pair for box in boxes for pair in zip(box.low.ravel().tolist(), box.high.ravel().tolist())]
 
 
 def _parts(space: Any) -> list[Any]:
@@ -72,6 +82,10 @@ def json_of(space: Any) -> str:
     return json.dumps(_known_of(space), default=str)
 
 
+def _json_bounds(bounds: Iterable[Any]) -> list[float | None]:
+    return [bound if math.isfinite(bound) else None for bound in map(float, bounds)]
+
+
 def _known_of(space: Any) -> dict[str, Any]:
     if _is_composite(space):
         keys = {"keys": list(space.spaces)} if isinstance(space, spaces.Dict) else {}
@@ -79,7 +93,10 @@ def _known_of(space: Any) -> dict[str, Any]:
     known: dict[str, Any] = {"shape": list(map(int, space.shape)), "dtype": space.dtype.name}
     if isinstance(space, spaces.Box):
         for name, bounds in (("low", space.low), ("high", space.high)):
-            known[name] = [bound if math.isfinite(bound) else None for bound in map(float, bounds.flat)]
+            known[name] = _json_bounds(bounds.flat)
+        if isinstance(space, SharedBox):
+            # prl rescales the actions if any agent's own bounds need it (runner/cli/action_rescaling.cpp).
+            known["agent_bounds"] = [_json_bounds(pair) for pair in space.agent_bounds]
     elif np.any(getattr(space, "start", 0)):
         known["start"] = np.ravel(space.start).tolist()
     return known

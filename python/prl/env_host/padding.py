@@ -10,7 +10,7 @@ import numpy as np
 from gymnasium import spaces
 from numpy.typing import NDArray
 
-from prl.env_host.actions import head_of, reader_of, require_rescalable
+from prl.env_host.actions import SharedBox, head_of, reader_of, require_rescalable
 from prl.env_host.errors import ContractError
 from prl.env_host.observations import flat_size, writer_of
 from prl.errors import MEASURE_OWN_TRAINER
@@ -57,8 +57,7 @@ def _shared_actions(each: Sequence[Any]) -> Any:
         return each[0]
     boxes = [space for space in each if isinstance(space, spaces.Box)]
     if len(boxes) == len(each):
-        size = max(box.low.size for box in boxes)
-        return spaces.Box(min(float(b.low.min()) for b in boxes), max(float(b.high.max()) for b in boxes), (size,))
+        return SharedBox(boxes)
     remedy = f"wrap it so that every action_space is Discrete or every one is a Box, or {MEASURE_OWN_TRAINER}"
     if boxes:
         raise ContractError(f"its agents share a policy, but only some have continuous actions: {remedy}")

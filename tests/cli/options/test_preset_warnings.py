@@ -40,13 +40,3 @@ def test_a_preset_of_another_task_names_a_remedy(tmp_path, task, remedy):
     (warning,) = warnings_of(tmp_path, f"--preset solve --env {task}")
     assert remedy in warning
     assert bool(warnings_of(tmp_path, f"--preset zoo --env {task}")) == (remedy != "--preset zoo")
-
-
-@pytest.mark.parametrize(
-    ("options", "hints"),
-    [("", True), ("--preset d4", False), ("--env CartPole-v1", False), ("--algorithm sac", False)],
-)
-def test_only_the_default_training_names_the_preset_that_solves_its_task(tmp_path, options, hints):
-    outcome = run(["train", "--rounds", "1", "--hidden", "8", *options.split()], tmp_path)
-    assert outcome.status == 0, outcome.errors
-    assert outcome.output.count("--preset tuned") == hints

@@ -1,0 +1,46 @@
+"""Easy tasks whose observations, rewards or actions are far from the scale of 1."""
+
+import numpy as np
+from gymnasium import Env
+from gymnasium.spaces import Box, Discrete
+
+
+class Gauge(Env):
+    """Shows `level` plus or minus 1, and pays `price` for saying which. An episode has four steps."""
+
+    observation_space = Box(-np.inf, np.inf, (1,))
+    action_space = Discrete(2)
+
+    def __init__(self, level=0.0, price=1.0):
+        self.level = level
+        self.price = price
+
+    def read(self):
+        self.is_high = self.np_random.random() < 0.5
+        return np.array([self.level + (1 if self.is_high else -1)], np.float32)
+
+    def reset(self, *, seed=None, options=None):
+        super().reset(seed=seed)
+        self.steps_left = 4
+        return self.read(), {}
+
+    def score(self, action):
+        return float(action == self.is_high)
+
+    def step(self, action):
+        reward = self.price * self.score(action)
+        self.steps_left -= 1
+        return self.read(), reward, self.steps_left == 0, False, {}
+
+
+class Dial(Gauge):
+    """Wants its action a quarter of the way from `low` to `high` for a low reading, and three quarters otherwise."""
+
+    def __init__(self, low, high, level=0.0, price=1.0):
+        super().__init__(level, price)
+        self.action_space = Box(float(low), float(high), (1,))
+
+    def score(self, action):
+        low = self.action_space.low[0]
+        share = (action[0] - low) / (self.action_space.high[0] - low)
+        return 1 - 2 * abs(share - (0.75 if self.is_high else 0.25))
