@@ -31,7 +31,6 @@
 #include "runner/cli/option_spellings.hpp"
 #include "runner/cli/option_values.hpp"
 #include "runner/cli/python_commands.hpp"
-#include "runner/cli/replay_check.hpp"
 #include "runner/cli/table_rollout_options.hpp"
 #include "runner/cli/tabular_command.hpp"
 #include "runner/config/run_configuration.hpp"
@@ -307,7 +306,6 @@ int run(std::vector<std::string> arguments) {
   if (!asks_for_help && place.empty()) words = from_all_sources(arguments, option_names(command));
   line.train_options.parsed_words = words;
   // A profile takes throw-away steps anyway, so it checks the environment unless the user declines.
-  if (profiles) line.train_options.base.environment_options.replay_check = replay_check_by_default(true);
   std::reverse(words.begin(), words.end());  // CLI11 takes them from the back.
   try {
     line.app.parse(words);

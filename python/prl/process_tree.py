@@ -22,19 +22,22 @@ def descendants(process: int) -> list[int]:
     return found[1:]
 
 
-def proportional_bytes(process: int) -> int:
-    """The process's proportional set size, which divides each shared page among the processes that use it."""
+def _rollup_bytes(process: int, field: str) -> int:
     with suppress(OSError):
         lines = Path(f"/proc/{process}/smaps_rollup").read_text(encoding="ascii").splitlines()
-        return sum(1024 * int(line.split()[1]) for line in lines if line.startswith("Pss:"))
+        return sum(1024 * int(line.split()[1]) for line in lines if line.startswith(field))
     return 0
+
+
+def proportional_bytes(process: int) -> int:
+    """The process's proportional set size, which divides each shared page among the processes that use it."""
+    return _rollup_bytes(process, "Pss:")
+
+
+def private_bytes(process: int) -> int:
+    """The memory that the process has written and shares with no other."""
+    return _rollup_bytes(process, "Private_Dirty:")
 
 
 def runnable_threads(process: int) -> int:
     return sum(stat.rpartition(b") ")[2].startswith(b"R") for stat in _of_threads(process, "stat"))
-
-
-def scheduled_seconds(process: int) -> tuple[float, float]:
-    """How long the process's present threads have run, and how long they have waited for a core."""
-    threads = [schedstat.split() for schedstat in _of_threads(process, "schedstat")]
-    return sum(int(thread[0]) for thread in threads) / 1e9, sum(int(thread[1]) for thread in threads) / 1e9

@@ -76,11 +76,6 @@ void print_chosen_threads(const RunConfiguration& c, const TrainingResult& resul
   const int most_collecting = std::max(c.workers, rounds_with.rbegin()->first.collecting);
   fmt::print("  threads     {} of {} for rollouts and {} of {} for learning, in {} of {} rounds\n", usual.collecting,
              most_collecting, usual.learning, c.learner_threads, rounds, result.counted_rounds());
-  if (has_blocking_interpreters(c)) {
-    fmt::print(
-        "  workers     steps blocked when they were timed at the start, so {} interpreters share {} environments\n",
-        c.workers, c.environments);
-  }
   const double learning_share = result.sum().learn / result.sum().total();
   if (usual.learning < c.learner_threads || learning_share < 0.5 || !could_use_twice_the_shards(c)) return;
   fmt::print(

@@ -2,7 +2,6 @@
 
 #include "envs/runtime/simulator_entry.hpp"
 #include "runner/cli/add_option.hpp"
-#include "runner/cli/replay_check.hpp"
 
 namespace prl {
 
@@ -38,9 +37,11 @@ void add_environment_options(CLI::App& command, EnvironmentOptions& options) {
   add_choice<std::string>(command, "--autoreset", options.autoreset,
                           {{"auto", "auto"}, {"next-step", "next-step"}, {"same-step", "same-step"}},
                           "when a vector environment restarts an episode that has ended [what it declares]");
+  add_value(command, "--instances-per-process", options.instances_per_process, "N",
+            "how many instances of a Python environment share a process, and with it their class attributes and "
+            "global variables; 0 for one, but Gymnasium's own tasks all share");
   add_value(command, "--evaluation-instances", options.evaluation_instances, "N",
-            "how many of the --evaluation-envs may share one Python interpreter; 0 for as many as in training");
-  options.replay_check = replay_check_by_default(false);
+            "how many of the --evaluation-envs one evaluation thread steps together; 0 for as many as in training");
   add_value(command, "--replay-check", options.replay_check, "true|false",
             "first take random actions in a Python environment, to test its seeding and its instances' independence");
   add_value(command, "--first-worker-index", options.first_worker_index, "N",

@@ -68,9 +68,8 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
     given.first_worker_index += kIndicesOfRun * static_cast<int>(open.size() - 1);
     DescribingInterpreter describing;
     entry = open_environment(name, given);
-    const bool shares = given.evaluation_instances != 1 && given.evaluation_envs != 1 && options.episodes > 1;
-    const ReplayFindings replayed =
-        check_replay(describing.release(), *entry, given, shares ? "--evaluation-instances 1" : "");
+    const bool has_several = given.evaluation_envs != 1 && options.episodes > 1;
+    const ReplayFindings replayed = check_replay(describing.release(), *entry, given, has_several);
     replayed.print_verdict();
     // Rendering gets no warning here, since people watch their evaluations.
     if (!replayed.failure.empty()) print_warning(replayed.failure);

@@ -98,12 +98,11 @@ Json distribution(std::vector<double> seconds) {
 int run_profile(const TrainOptions& options) {
   DescribingInterpreter describing;
   RunConfiguration c = configure(options);
-  // The advice that follows a profile tries several environments in one process, even if this run has only one.
-  const bool may_grow = c.environments == 1 && c.environment_options.evaluation_envs != 1;
-  const std::string separating = may_grow ? "as many --workers as --envs" : options_that_separate(c);
+  // The advice that follows a profile tries several environments, even if this run has only one.
+  const bool has_several = c.environments > 1 || c.environment_options.evaluation_envs != 1;
   // The runs that follow a profile use each number many times, so a spare one would protect nothing.
   const ReplayFindings replayed =
-      check_replay(describing.release(), environment_of(c), c.environment_options, separating, /*tries_spare=*/false);
+      check_replay(describing.release(), environment_of(c), c.environment_options, has_several, /*tries_spare=*/false);
   replayed.add_warnings_to(c.warnings);
   const NetworkLayout layout(c.network);
   const EnvironmentEntry& environment = environment_of(c);

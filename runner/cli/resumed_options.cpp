@@ -36,7 +36,8 @@ constexpr std::array kOfEveryMode = {"preset",     "steps",         "stop_at_ret
 // These options are taken for a Python environment.
 constexpr std::array kOfPythonEnvironment = {
     "autoreset",          "log_info",          "env_timeout",     "evaluation_instances",
-    "first_worker_index", "worker_index_base", "evaluation_envs", "env_close_timeout"};
+    "first_worker_index", "worker_index_base", "evaluation_envs", "env_close_timeout",
+    "instances_per_process"};
 
 // These options say only who does the work, in the modes that are bitwise identical to the serial run.
 constexpr std::array kPlacingWork = {"--collect",    "--learner-threads",    "--agreement",

@@ -57,7 +57,10 @@ void print_rollout_hint(const RunConfiguration& c, const TrainingResult& result,
   const ThreadCounts usual = std::ranges::max(result.thread_changes, {}, &ThreadChange::rounds).threads;
   const bool blocked = steps_may_block(c) && steps_blocked(c, result, watched);
 
-  if (blocked && c.environments > c.workers && !may_add_rollout_threads(c) && !has_blocking_interpreters(c)) {
+  // The processes of a Python environment's instances sleep at the same time, but an added cost is the thread's.
+  const bool overlaps = is_python_environment(c.environment) && c.environment_options.instances_per_process <= 1 &&
+                        c.step_cost.kind != StepCost::Kind::kWait;
+  if (blocked && c.environments > c.workers && !may_add_rollout_threads(c) && !overlaps) {
     const int workers = std::min(c.environments, std::max(kMostAdvisedWorkers, 2 * c.workers));
     fmt::print(
         "  workers     collecting took {:.0f} % of the time and mostly slept, but this run cannot add threads;\n"

@@ -7,6 +7,7 @@
 #include <functional>
 
 #include "core/process/warning.hpp"
+#include "envs/external/describing_interpreter.hpp"
 #include "envs/registry.hpp"
 #include "envs/runtime/simulator_entry.hpp"
 #include "parallel/host/topology.hpp"
@@ -15,7 +16,6 @@
 #include "parallel/transport/worker_died.hpp"
 #include "runner/cli/actor_command.hpp"
 #include "runner/cli/auto_workers.hpp"
-#include "runner/cli/blocking_interpreters.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/episode_phase_watch.hpp"
 #include "runner/cli/lag_report.hpp"
@@ -46,13 +46,12 @@ namespace {
 
 // Configures the run, and checks its environment on request. Under MPI only the first rank checks, since it keeps the record.
 RunConfiguration configure_and_check(const TrainOptions& options) {
-  if (!options.base.environment_options.replay_check) return configure_with_timed_steps(options);
+  if (!options.base.environment_options.replay_check) return going_on(configure(options));
   DescribingInterpreter describing;
-  RunConfiguration c = configure_with_timed_steps(options, describing);
+  RunConfiguration c = going_on(configure(options));
   const bool only_launches = mode_of(c).uses_mpi && launched_ranks() == 0 && !c.spawn.actors;
   if (only_launches || launched_rank() > 0 || !c.spawn.place.empty()) return c;
-  const ReplayFindings found =
-      check_replay(describing.release(), environment_of(c), c.environment_options, options_that_separate(c));
+  const ReplayFindings found = check_replay(describing.release(), environment_of(c), c.environment_options, c.environments > 1);
   found.add_warnings_to(c.warnings);
   if (options.progress != ProgressStyle::kNone) found.print_verdict();
   return c;
@@ -251,7 +250,6 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
       print_rollout_hint(configuration, result, outputs.contention().total());
     }
     print_learner_limit(configuration);
-    print_replay_hint(configuration, result);
     outputs.contention().print();
     print_files({options.record, options.save_policy, options.save_best_policy, configuration.checkpoint.file,
                  options.trace, options.tensorboard});

@@ -340,6 +340,7 @@ RunConfiguration configure(const TrainOptions& typed) {
   if (c.environment_options.images == "auto") c.environment_options.images = images_beside(options);
   c.environment_options.describing_index = describing_index(c);
   c.environment_options.seed = c.seed;
+  c.environment_options.overlap = c.auto_workers;
   c.environment_options.table = options.table;
   c.opened_environment = open_environment(c.environment, c.environment_options);
   const EnvironmentInfo info = c.opened_environment->info();

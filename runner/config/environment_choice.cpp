@@ -47,7 +47,10 @@ SimulatorBackend backend_of(const std::string& name, const EnvironmentOptions& o
                                 .time_limit = options.max_episode_steps,
                                 .table = options.table,
                                 .index_base = options.worker_index_base,
-                                .close_seconds = options.close_seconds};
+                                .close_seconds = options.close_seconds,
+                                .instances_per_process = options.instances_per_process,
+                                .overlap = options.overlap,
+                                .replay_check = options.replay_check};
     return python_backend(request, stop_requested());
   } catch (const EnvironmentError& error) {
     throw UnusableEnvironment(fmt::format("{}: {}", name, error.what()));
@@ -124,6 +127,7 @@ std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name
           fmt::format("--env-timeout is {}: give a number of seconds, or 0 for none", options.timeout_seconds));
   require(options.max_episode_steps >= 0, "--max-episode-steps is negative: give a number of steps");
   require(options.evaluation_instances >= 0, "--evaluation-instances is negative: give a number of instances");
+  require(options.instances_per_process >= 0, "--instances-per-process is negative: give a number of instances");
   require(options.evaluation_envs >= 0 && options.evaluation_envs <= kMostEvaluationEnvs,
           fmt::format("--evaluation-envs is out of range: give a number of instances up to {}", kMostEvaluationEnvs));
   require(options.close_seconds >= 0.1 && options.close_seconds <= 86'400.0,
@@ -137,6 +141,7 @@ std::shared_ptr<const EnvironmentEntry> open_environment(const std::string& name
                                       {"--log-info", !options.info_keys.empty()},
                                       {"--ignore-keys", !options.ignored_keys.empty()},
                                       {"--evaluation-instances", options.evaluation_instances > 0},
+                                      {"--instances-per-process", options.instances_per_process > 0},
                                       {"--evaluation-envs", options.evaluation_envs > 0},
                                       {"--autoreset", options.autoreset != "auto"}}) {
     require(python || !given,

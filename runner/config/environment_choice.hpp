@@ -41,6 +41,9 @@ struct EnvironmentOptions {
   double close_seconds = kDefaultCloseTimeout;
   bool replay_check = false;  // runner/cli/replay_check.hpp
 
+  int instances_per_process = 0;  // envs/external/python_request.hpp
+  bool overlap = false;           // likewise
+
   // The arguments sorted by key, with the last value of each. Throws UsageError.
   std::vector<std::string> keyword_arguments() const;
 };

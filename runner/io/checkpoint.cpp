@@ -107,6 +107,7 @@ Json options_json(const RunConfiguration& c) {
   options["first_worker_index"] = c.environment_options.first_worker_index;
   const EnvironmentOptions& given = c.environment_options;
   if (given.worker_index_base) options["worker_index_base"] = *given.worker_index_base;
+  if (given.instances_per_process > 0) options["instances_per_process"] = given.instances_per_process;
   if (given.evaluation_envs > 0) options["evaluation_envs"] = given.evaluation_envs;
   if (given.close_seconds != kDefaultCloseTimeout) options["env_close_timeout"] = given.close_seconds;
   if (c.evaluation.stop_at_return) options["stop_at_return"] = *c.evaluation.stop_at_return;

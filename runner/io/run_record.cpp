@@ -314,6 +314,7 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
   const ModeDescriptor mode = mode_of(c);
   add_placement(json, mode.uses_mpi);
   if (c.network.masked) json["configuration"]["action_masks"] = true;
+  if (const int each = c.environment_options.instances_per_process) json["configuration"]["instances_per_process"] = each;
   if (!c.environment_options.ignored_keys.empty())
     json["configuration"]["ignore_keys"] = c.environment_options.ignored_keys;
   if (const std::string images = environment_of(c).info().images_choice; images != "whole")

@@ -47,10 +47,6 @@ int most_computing_threads(const RunConfiguration& c) {
   return std::max(1, describe_machine().cores_of_process / c.module.threads);
 }
 
-bool has_blocking_interpreters(const RunConfiguration& c) {
-  return c.auto_workers && is_python_environment(c.environment) && c.workers > most_computing_threads(c);
-}
-
 bool steps_may_block(const RunConfiguration& c) {
   const bool cost_waits = c.step_cost.kind == StepCost::Kind::kWait || c.reset_cost.kind == StepCost::Kind::kWait;
   return cost_waits || is_python_environment(c.environment) || is_added_environment(c.environment);
@@ -80,13 +76,11 @@ AdaptiveRounds::AdaptiveRounds(const RunConfiguration& c, const NetworkLayout& l
       configuration_(c),
       make_actor_(make_actor),
       moves_environments_(environment_of(c).info().state_bytes > 0),
-      interpreters_block_(has_blocking_interpreters(c)),
       changes_every_round_(std::getenv("PRL_FORCE_THREAD_CHANGES") != nullptr),
       rounds_done_(rounds_done_before(c)),
       tuner_(possible_rollout_threads(c), possible_learner_threads(c, c.learner_threads),
-             interpreters_block_ ? most_computing_threads(c) : std::max(c.workers, c.learner_threads)),
+             std::max(c.workers, c.learner_threads)),
       watch_(getpid()) {
-  tuner_.set_steps_block(interpreters_block_);
   threads_ = tuner_.threads();
   if (may_add_rollout_threads(c)) dynamic_cast<ThreadCollector&>(collector()).watch_sleep(sleep_watch_);
 }
@@ -140,7 +134,7 @@ bool AdaptiveRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& outc
   outcome.seconds.collect += change_seconds;
   outcome.threads = threads_;
   tuner_.add_round(outcome.seconds.total(), outcome.environment_steps, outcome.seconds.learn);
-  tuner_.set_steps_block(interpreters_block_ || (sleep_watch_.blocks() && !lacks_threads_));
+  tuner_.set_steps_block(sleep_watch_.blocks() && !lacks_threads_);
   // A run that takes turns is stopped while the others work.
   if (rounds_of_a_turn() > 0) return true;
   const cpu_set_t& cpus = process_affinity();

@@ -17,9 +17,6 @@ inline constexpr int kMostBlockingThreads = 256;
 // The most threads that may compute at the same time.
 int most_computing_threads(const RunConfiguration& configuration);
 
-// Whether --workers auto has found before the run that steps block, and has given it more interpreters than cores.
-bool has_blocking_interpreters(const RunConfiguration& configuration);
-
 // prl's own environments compute all the time, so their steps block only with a cost that waits.
 bool steps_may_block(const RunConfiguration& configuration);
 
@@ -31,8 +28,7 @@ bool may_add_rollout_threads(const RunConfiguration& configuration);
 
 class AdaptiveRounds final : public CentralRounds {
  public:
-  // The configuration has the largest numbers of threads that fit the cores, or a worker for each interpreter that
-  // blocks. It must outlive this object.
+  // The configuration has the largest numbers of threads that fit the cores. It must outlive this object.
   AdaptiveRounds(const RunConfiguration& configuration, const NetworkLayout& layout, const CollectionPlan& plan,
                  const ActorFactory& make_actor);
 
@@ -46,7 +42,6 @@ class AdaptiveRounds final : public CentralRounds {
   const RunConfiguration& configuration_;
   ActorFactory make_actor_;
   bool moves_environments_;
-  bool interpreters_block_;
   bool changes_every_round_;
   long rounds_done_;
   ThreadTuner tuner_;

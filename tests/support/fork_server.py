@@ -26,7 +26,7 @@ import fork_client
 # The defaults of host_variables() in envs/external/python_request.cpp that imports depend on.
 HOST_VARIABLES = {"OMP_NUM_THREADS": "1", "PYTHONHASHSEED": "0"}
 READ_AT_START = ("PYTHON", "LD_", "LC_", "LANG", "OMP_")
-HOST_MODULES = [f"prl.env_host.{name}" for name in ("main", "atari", "batch", "loading", "vector_batch")]
+HOST_MODULES = [f"prl.env_host.{name}" for name in ("main", "making", "instance_processes")]
 
 
 @contextmanager

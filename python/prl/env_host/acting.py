@@ -49,8 +49,8 @@ class _AdvanceWithModule:
         return goes_on
 
 
-def load_policy(memory: int, module: tuple[int, Callable[[], None]] | None = None) -> Callable[[], int] | None:
-    """A function that chooses the next actions and returns 0 once the request is done, or None if loading fails.
+def load_policy(memory: int, rows: range, module: tuple[int, Callable[[], None]] | None) -> Callable[[], int] | None:
+    """A function that chooses the next actions of `rows` and returns 0 once the request is done, or None if loading fails.
 
     `module` is the shared memory and the inference of a user's network.
     """
@@ -62,25 +62,24 @@ def load_policy(memory: int, module: tuple[int, Callable[[], None]] | None = Non
         # Unlike CDLL, PyDLL keeps the GIL, whose release would cost more than a small policy.
         library = ctypes.PyDLL(path)
         advance = _AdvanceWithModule(library, *module) if module else _built_in("prl_make_advance")
-        return advance if library.prl_open(memory) else None
+        return advance if library.prl_open(memory, rows.start, len(rows)) else None
     except (ImportError, OSError, AttributeError):
         return None
 
 
-def open_steps(memory: int, shared: SharedBatch) -> bool:
-    """Shows the library the shared batch, and returns whether the library could be loaded."""
+def open_steps(memory: int, shared: SharedBatch, rows: range) -> bool:
+    """Shows the library these rows of the shared batch, and returns whether the library could be loaded."""
     if not (path := os.environ.get(VARIABLE)):
         return False
     try:
         import ctypes
 
-        shape = (*shared.observations.shape, shared.actions.shape[1], shared.infos.shape[1])
-        return bool(ctypes.PyDLL(path).prl_open_steps(memory, *shape))
+        return bool(ctypes.PyDLL(path).prl_open_steps(memory, *shared.shape, rows.start, len(rows)))
     except (ImportError, OSError, AttributeError):
         return False
 
 
 def load_step_all() -> StepAll:
-    """The library's loop over the environments. It may be called once open_steps() or load_policy() has succeeded."""
+    """The library's loop over the environments. It may be called once open_steps() has succeeded."""
     step_all: StepAll = _built_in("prl_make_step_all")
     return step_all

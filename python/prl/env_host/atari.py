@@ -16,7 +16,7 @@ from prl.env_host.batch import LARGEST_INT
 from prl.env_host.description import Description
 from prl.env_host.errors import ContractError
 from prl.env_host.images import Image
-from prl.env_host.shared_batch import GAME_GOES_ON, LAST_STEP, RESET, STEP, TERMINATED, TRUNCATED, SharedBatch
+from prl.env_host.shared_batch import GAME_GOES_ON, LAST_STEP, RESET, STEP, TERMINATED, TRUNCATED, Shape, SharedBatch
 
 _SET_BY_PRL = ("game", "num_envs", "batch_size", "autoreset_mode")
 _SIZES = ("img_height", "img_width", "stack_num", "frameskip", "max_num_frames_per_episode")
@@ -67,7 +67,7 @@ class AtariBatch:
 
     def map(self, descriptor: int) -> SharedBatch:
         action_size = math.prod(self._games.single_action_space.shape or ())
-        shared = SharedBatch(descriptor, self._games.num_envs, self._image.floats, action_size)
+        shared = SharedBatch(descriptor, Shape(self._games.num_envs, self._image.floats, action_size))
         self._pixels, self._final_pixels = map(self._image.view, (shared.observations, shared.final_observations))
         self._commands, self._rewards, self._ends = map(np.asarray, (shared.commands, shared.rewards, shared.ends))
         return shared

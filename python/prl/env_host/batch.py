@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import operator
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from time import perf_counter
@@ -18,14 +17,13 @@ from prl.env_host.actions import action_size, choices_of, head_of, reader_of
 from prl.env_host.description import Description
 from prl.env_host.errors import WRAP, ContractError, OutsideSpaceError
 from prl.env_host.generator_watch import GeneratorWatch
-from prl.env_host.global_random import LateUseWatch, OnTrial, seeded_reset, warn_of_global_draws
+from prl.env_host.global_random import OnTrial, seeded_reset
 from prl.env_host.infos import EarlierInfoWatch, number_of
 from prl.env_host.inner_limit import InnerLimitWatch
 from prl.env_host.masks import LateMaskWatch, mask_in, mask_method
 from prl.env_host.observations import Writer
 from prl.env_host.setting import Setting
-from prl.env_host.shared_batch import LAST_STEP, RESET, STEP, TERMINATED, TRUNCATED, SharedBatch
-from prl.env_host.variable_watch import VariableWatch
+from prl.env_host.shared_batch import LAST_STEP, RESET, STEP, TERMINATED, TRUNCATED, Shape, SharedBatch
 from prl.env_host.world import World, scalar_reward
 
 LARGEST_SIZE, LARGEST_INT = inspection.LARGEST_SIZE, inspection.LARGEST_INT
@@ -73,11 +71,8 @@ class Batch:
         self._environments = environments
         self._seeded = list(environments)
         self._passed_trial = [False] * len(environments)
-        self._failed_a_trial = False
-        self._late_use = LateUseWatch()
         watched = [each.unwrapped if isinstance(each, World) else each for each in environments]
         self._generators = GeneratorWatch(watched)
-        self._variables = VariableWatch(watched)
         # The batch's step count now, at the last seeding, and at the start of each environment's episode.
         self._steps = 0
         self._seeded_at = 0
@@ -111,9 +106,12 @@ class Batch:
             parts=first.agent_fields.json(),
         )
 
-    def map(self, descriptor: int) -> SharedBatch:
+    def map(self, descriptor: int, first_row: int = 0, all_rows: int = 0) -> SharedBatch:
+        """The shared batch may have further rows, which belong to other processes."""
+        count = len(self._environments)
         size = action_size(self._environments[0].action_space)
-        shared = SharedBatch(descriptor, len(self._environments), self._found.row_size, size, len(self._info_keys))
+        shape = Shape(all_rows or count, self._found.row_size, size, len(self._info_keys))
+        shared = SharedBatch(descriptor, shape, slice(first_row, first_row + count))
         self._writers = [fields.writer(row) for fields, row in zip(self._fields, shared.observations)]
         space, size = self._environments[0].observation_space, self._found.fields.size
         is_vector = type(space) is Box and space.shape == (size,)
@@ -128,11 +126,6 @@ class Batch:
         # The library keeps neither the lengths nor the infos of episodes, so it resets only if those are not needed.
         self._reset_taker = None if self._time_limit or self._info_keys else self._begin
         return shared
-
-    def stop_watching(self) -> None:
-        """Ends the checks that make the first steps after a seeded reset slower than the later ones."""
-        self._seeded = list(self._environments)
-        self._late_use.next_look = self._generators.next_look = self._variables.next_look = -1
 
     def use_native_steps(self, step_all: StepAll) -> None:
         """Leaves steps to the library, which copies nothing but plain vectors. Call it after map()."""
@@ -159,12 +152,8 @@ class Batch:
                     hinted = ValueError(f"{error}; if step() returns 4 values, {OLD_API}")
                     raise hinted.with_traceback(error.__traceback__) from None
                 raise
-            if self._steps - self._seeded_at == self._late_use.next_look:
-                self._look_for_late_use()
             if self._steps == self._generators.next_look:
                 self._generators.look()
-            if self._steps == self._variables.next_look:
-                self._variables.look()
             if not again():
                 return
 
@@ -172,7 +161,7 @@ class Batch:
         progress, seeded, choices, chosen = shared.progress, self._seeded, self._choices, self._chosen
         actions = None if choices else self._read_actions(shared.actions)
         for i, command in enumerate(shared.commands):
-            progress[0] = i + 1
+            progress[0] += 1
             if command >= STEP:
                 result = seeded[i].step(choices[chosen[i]] if actions is None else actions[i])
                 self._take_result(shared, i, result)
@@ -223,13 +212,6 @@ class Batch:
         if end:
             self._end_episode(shared, i, info, end)
 
-    def _look_for_late_use(self) -> None:
-        if all(map(operator.is_, self._seeded, self._environments)):
-            self._late_use.look()
-        elif self._failed_a_trial and any(self._passed_trial):
-            # Only some instances drew during their trial, so the others have no private generators.
-            warn_of_global_draws()
-
     def _check_length(self, i: int, by_environment: bool) -> None:
         environment = self._environments[i]
         truncated = by_environment and (not isinstance(environment, World) or environment.truncated_an_agent())
@@ -242,7 +224,7 @@ class Batch:
         self._final_rows[i][:] = self._whole_rows[i]
         if self._info_keys:
             shared.infos[i] = [number_of(info, key) for key in self._info_keys]
-        shared.progress[0] = len(self._seeded) + i + 1
+        shared.progress[0] += 1
         began = perf_counter()
         self._begin(i, self._seeded[i].reset())
         shared.reset_seconds[0] += perf_counter() - began
@@ -261,14 +243,11 @@ class Batch:
         if self._seeded[i] is environment and not self._passed_trial[i]:
             self._seeded[i] = OnTrial(environment, functools.partial(self._end_trial, i))
         self._earlier_infos.restart(i)
-        self._late_use = LateUseWatch()
         self._seeded_at = self._steps - 1
         self._begin(i, result)
 
     def _end_trial(self, i: int, stepped: Any) -> None:
         self._seeded[i], self._passed_trial[i] = stepped, stepped is self._environments[i]
-        if not self._passed_trial[i]:
-            self._failed_a_trial = True
 
     def _begin(self, i: int, result: Any) -> None:
         pair = isinstance(result, (tuple, list)) and len(result) == 2

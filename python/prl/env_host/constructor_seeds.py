@@ -78,7 +78,8 @@ class ConstructorSeeds:
                 warn(
                     Kind.EARLY_RANDOM,
                     f"the environment's constructor draws from the global {name}, which its own code seeded earlier, "
-                    "so results can depend on the number of workers: remove that seed, and prl seeds each constructor",
+                    "so each instance's process draws the same numbers: if the instances should differ, remove that "
+                    "seed, and prl seeds each constructor",
                 )
 
     def _drawn_since(self, before: dict[str, _State]) -> list[str]:

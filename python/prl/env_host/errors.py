@@ -21,6 +21,10 @@ class OutsideSpaceError(ContractError):
     """An observation is no member of its space. A terminal one may be so, since nothing is learned from it."""
 
 
+class CrashError(Exception):
+    """The process of an instance has died."""
+
+
 def explain(error: BaseException) -> str:
     if isinstance(error, ContractError):
         return str(error)

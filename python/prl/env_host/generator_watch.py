@@ -17,9 +17,8 @@ from prl.env_host import unseeded_generators
 from prl.env_host.attributes import own_attribute, own_values
 from prl.env_host.warn import Kind, layers_of, warn
 
-# Without a seed, NumPy takes 128 bits from the system and PyTorch at least 53. Seeds that people choose are smaller.
+# Without a seed, NumPy takes 128 bits from the system. Seeds that people choose are smaller.
 _LARGEST_NUMPY_SEED = 2**64
-_LARGEST_TORCH_SEED = 2**32
 
 
 def _generators_in(value: Any, with_spaces: bool) -> Iterator[Any]:
@@ -37,7 +36,7 @@ def _generators_in(value: Any, with_spaces: bool) -> Iterator[Any]:
             yield from _generators_in(part, with_spaces)
 
 
-def holders_of(environment: Any) -> Iterator[tuple[Any, str, bool]]:
+def _holders_of(environment: Any) -> Iterator[tuple[Any, str, bool]]:
     """Each module, layer and class from the outside in, with its name and whether instances share it."""
     for layer in layers_of(environment):
         kind = type(layer)
@@ -50,7 +49,7 @@ def holders_of(environment: Any) -> Iterator[tuple[Any, str, bool]]:
 def _generators_of(environment: Any, with_spaces: bool, searched: set[int]) -> dict[Any, bool]:
     """Maps each generator to whether a class or a module holds it. Those whose id is in `searched` are skipped."""
     found: dict[Any, bool] = {}
-    for holder, _, shared in holders_of(environment):
+    for holder, _, shared in _holders_of(environment):
         if id(holder) in searched:
             continue
         if shared:
@@ -85,7 +84,6 @@ class GeneratorWatch:
     def __init__(self, environments: Sequence[Any]) -> None:
         self.next_look = 4
         self._environments = environments
-        self._torch_state: Any = None
         self._first_states: dict[Any, Any] = {}
         # Constructors often sample a space only to learn a shape, so those draws do not count.
         for generator in self._generators(with_spaces=False):
@@ -106,7 +104,7 @@ class GeneratorWatch:
             if not (shared or _is_unseeded(generator)) or not self._has_drawn(generator):
                 continue
             if shared:
-                fault = "which all instances share, so results depend on the number of workers"
+                fault = "which belongs to no instance and gets no seed from prl, so instances may play the same episodes"
             else:
                 fault = "whose seed does not come from --seed, so a run may not repeat"
             name = self._name_of(generator, with_spaces=True)
@@ -132,7 +130,7 @@ class GeneratorWatch:
         """
         name = _noted_places(with_spaces).get(generator, "an unknown place")
         for environment in self._environments:
-            for holder, owner, _ in holders_of(environment):
+            for holder, owner, _ in _holders_of(environment):
                 for attribute, value in list(getattr(holder, "__dict__", {}).items()):
                     if generator in _generators_in(value, with_spaces):
                         name = f"{owner}.{'np_random' if attribute == '_np_random' else attribute}"
@@ -151,18 +149,12 @@ class GeneratorWatch:
         torch: Any = sys.modules.get("torch")
         if not hasattr(torch, "get_rng_state"):
             return
-        before = self._torch_state
-        self._torch_state = state = torch.get_rng_state()
-        if state.equal(torch.Generator().manual_seed(torch.initial_seed()).get_state()):
+        if torch.initial_seed() <= unseeded_generators.LARGEST_TORCH_SEED:
             return
-        if torch.initial_seed() > _LARGEST_TORCH_SEED:
-            fault = "which prl does not seed, so a run that uses those numbers does not repeat"
-        elif before is not None and not state.equal(before):
-            fault = "which all instances share, so results can depend on the number of workers"
-        else:
-            return
-        warn(
-            Kind.TORCH_RANDOM,
-            f"the environment has drawn from PyTorch's global generator, {fault}: call torch.manual_seed() in the "
-            "constructor, and give reset() and step() a torch.Generator that is seeded from self.np_random",
-        )
+        if not torch.get_rng_state().equal(torch.Generator().manual_seed(torch.initial_seed()).get_state()):
+            warn(
+                Kind.TORCH_RANDOM,
+                "the environment has drawn from PyTorch's global generator, which prl does not seed, so a run that "
+                "uses those numbers does not repeat: call torch.manual_seed() in the constructor, and give reset() and "
+                "step() a torch.Generator that is seeded from self.np_random",
+            )

@@ -14,7 +14,6 @@ from typing import Any
 import numpy as np
 
 from prl.env_host.global_states import fastest_copier
-from prl.env_host.warn import Kind, warn
 
 TRIAL_STEPS = 3
 
@@ -68,25 +67,3 @@ class OnTrial(_Isolated):
         if self._left == 0:
             self._decide(self._environment if pickle.dumps(self._states) == self._first else self)
         return result
-
-
-def warn_of_global_draws() -> None:
-    warn(
-        Kind.GLOBAL_RANDOM,
-        "the environment draws from the global random or numpy.random, which its instances share, so results depend "
-        "on the number of workers: use self.np_random",
-    )
-
-
-class LateUseWatch:
-    """Warns of an environment that first draws from the global generators after its trial. Checks get rarer."""
-
-    def __init__(self) -> None:
-        self.next_look = TRIAL_STEPS + 1
-        self._before = b""
-
-    def look(self) -> None:
-        self.next_look *= 2
-        before, self._before = self._before, pickle.dumps(_states())
-        if before not in (b"", self._before):
-            warn_of_global_draws()

@@ -1,6 +1,6 @@
 """Finds out whether an environment's constructor draws another task for each instance, which one table cannot learn.
 
-Instances are given the same seeds and actions.
+This is part of the replay check. Instances are given the same seeds and actions.
 """
 
 from __future__ import annotations
@@ -82,10 +82,8 @@ def instance_warnings(
     first: Any, factory: Factory, seeding: ConstructorSeeds, setting: Setting, tell_progress: Callable[[], None]
 ) -> tuple[str, ...]:
     """Compares `first` with further instances, which it makes and closes."""
-    # Only the interpreter that describes the environment still has to find its masks, and it trains nothing.
-    describes = setting.masks == "auto"
     # An instance's number may stand for a port, and this interpreter has only one number.
-    if not (setting.table and describes and seeding.constructor_drew) or factory.takes_index():
+    if not (setting.table and seeding.constructor_drew) or factory.takes_index():
         return ()
     episodes = _episodes_of(first, setting)
     again = _episodes_of(first, setting)

@@ -12,8 +12,7 @@ _READS_SPACES = (
     "--first-worker-index 1 --worker-index-base 0"
 )
 _ONE_AT_A_TIME = (
-    "; if a process can hold only one, give as many --workers as --envs; if the machine allows only one, give "
-    "--envs 1 --evaluation-envs 1 and omit --evaluate-every"
+    "; if the machine allows only one instance, give --envs 1 --evaluation-envs 1 and omit --evaluate-every"
 )
 
 

@@ -20,7 +20,11 @@ import numpy as np
 from numpy.typing import NDArray
 
 from prl.env_host import ending, warn
+from prl.env_host.connection import MEMORY
 from prl.env_host.errors import explain
+from prl.env_host.loading import keywords_of
+from prl.env_host.making import Hosted, Maker
+from prl.env_host.other_interpreter import OtherInterpreter
 from prl.env_host.random_player import RandomPlayer
 from prl.env_host.rendering import rendering_warning
 from prl.env_host.replay_warnings import GAVE_UP, failure_warning
@@ -36,7 +40,7 @@ _SECONDS_OF_FIRST_STEPS, _SECONDS_OF_PLAY = 0.3, 0.05
 # Two seeds that agree on so many different first observations do not agree by chance.
 _TELLING_STARTS = 5
 # After a failed check, a warning of one of these kinds names a likely cause.
-_CAUSES = (Kind.OWN_GENERATOR, Kind.TORCH_RANDOM, Kind.GLOBAL_RANDOM, Kind.SHARED_VARIABLE)
+_CAUSES = (Kind.OWN_GENERATOR, Kind.TORCH_RANDOM)
 _KEPT_VALUES = 16384
 # The second instance's number lies above those of training and evaluation, and below those of spawned actors and of the
 # next worker of prl tune (envs/README.md).
@@ -50,7 +54,7 @@ _LONGEST_LOADING_SECONDS = 20.0
 class _Request(NamedTuple):
     """As ReplayRequest in envs/external/replay_check.hpp."""
 
-    separating: str = ""
+    beside_another: bool = False
     offset: int = 1
     tries_spare: bool = True
     timeout_seconds: float = 0.0
@@ -75,14 +79,6 @@ class _Step(NamedTuple):
     values: bytes  # a sample from the whole observation
     reward: bytes
     starts_episode: bool
-
-
-class Hosted(NamedTuple):
-    batch: Any
-    first: Any = None  # the batch's first environment, or its vector environment
-    make_another: Any = None  # makes a batch of one instance, whose number is higher than the first's by its argument
-    takes_index: bool = False
-    render_mode: Any = None  # as given with --env-arg
 
 
 @contextlib.contextmanager
@@ -160,13 +156,17 @@ def _generator_of(environment: Any) -> Any:
 class ReplayCheck:
     """serve() runs the stages alone(), make_spare() and beside_another(), each of which returns a verdict."""
 
-    def __init__(self, hosted: Hosted, shared: SharedBatch, time_limit: int, began: float) -> None:
-        self._batch, self._environment, self._make_another, self._takes_index, self._render_mode = hosted
+    def __init__(self, maker: Maker, hosted: Hosted, began: float, closing: contextlib.ExitStack) -> None:
+        self._maker = maker
+        self._batch, self._environment = hosted
         self._began = began  # when the interpreter began to load
-        self._time_limit = time_limit
+        self._closing = closing
+        self._time_limit = maker.setting.time_limit
+        # The second instance lives where the training's would.
+        self._shares_process = maker.hosting(hosted) == "shared" or maker.setting.instances_per_process > 1
         self._request = _Request()
         self._send: Callable[[str], object] = len
-        self._player = _Player(self._batch, shared, time_limit)
+        self._player = _Player(self._batch, self._batch.map(MEMORY), self._time_limit)
         self._player.announce = self._announce_call
         self._spare: RandomPlayer | None = None
         self._steps: list[_Step] = []
@@ -191,7 +191,7 @@ class ReplayCheck:
 
     def _run_stages(self) -> str:
         verdict = self.alone()
-        if verdict != "passed" or not self._request.separating or not self._needs_second():
+        if verdict != "passed" or not self._request.beside_another or not self._needs_second():
             return verdict
         seconds = time.monotonic() - self._began
         if seconds > _LONGEST_LOADING_SECONDS:
@@ -206,7 +206,7 @@ class ReplayCheck:
         return "unchecked"
 
     def _report(self, verdict: str, gave_up: str, **state: bool) -> None:
-        failure = failure_warning(verdict, self._request.separating)
+        failure = failure_warning(verdict)
         findings = {"verdict": verdict, "failure": failure, "rendering": self._rendering, "gave_up": gave_up, **state}
         causes = [(kind, text) for kind, text in warn.unsent if kind in _CAUSES]
         if failure and causes:
@@ -250,11 +250,17 @@ class ReplayCheck:
 
     def _make_second(self, offset: int) -> RandomPlayer:
         self._announce_call(starts_up=True)
-        another = self._make_another(offset)
+        first = self._player.shared
+        another: Any
         with tempfile.TemporaryFile() as memory:  # conda's Python has no os.memfd_create
-            memory.truncate(self._player.shared.size)
-            shared = another.map(memory.fileno())
-        shared.progress = self._player.shared.progress  # prl watches this word, to time a step and its reset apart
+            memory.truncate(first.size)
+            if self._shares_process:
+                another = self._maker.another(offset)
+                shared = another.map(memory.fileno())
+            else:
+                another = OtherInterpreter(self._maker, self._batch.description, memory.fileno(), offset, self._closing)
+                shared = SharedBatch(memory.fileno(), first.shape)
+        shared.progress = first.progress  # prl watches this word, to time a step and its reset apart
         # With the first instance's actions, a shared copy of the last action would change nothing.
         player = _Player(another, shared, self._time_limit, action_seed=1)
         player.announce = self._announce_call
@@ -262,7 +268,7 @@ class ReplayCheck:
 
     def make_spare(self) -> str:
         """Tries a number that the run does not use, since a port or a folder may not be free a second time."""
-        if not self._takes_index:
+        if not self._maker.load().takes_index():
             return "passed"
         # The factory may have only as many files or servers as the run needs, and may wait for a missing server.
         try:
@@ -285,7 +291,8 @@ class ReplayCheck:
         self._steps.append(next(play))  # the first step may load or compile something
         _extend_while_quick(self._steps, play)
         has_images = description.image is not None
-        self._rendering = rendering_warning(self._environment, self._player.step, has_images, self._render_mode)
+        render_mode = keywords_of(self._maker.arguments).get("render_mode")
+        self._rendering = rendering_warning(self._environment, self._player.step, has_images, render_mode)
         if description.vectorised and (not self._batch.can_replay or wrapper_warnings(self._environment)):
             return self._give_up("the vector environment updates statistics or takes no seeds")
         second = self._replay(_SEED)

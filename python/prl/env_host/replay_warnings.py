@@ -11,14 +11,11 @@ _FAILURES = {
     "the same episodes, and evaluations repeat the first one. Call super().reset(seed=seed), and choose each episode "
     "with self.np_random. One fixed level has this effect too, and may be intended",
     "disturbed": "instances of the environment disturb each other: an episode changed, failed or hung when a second "
-    "instance stepped in the same process, so learning and returns may be wrong. Give each instance a worker of its "
-    "own with {}, or a simulator of its own. Workers do not separate a server or a file, so choose that by a "
-    "parameter worker_index",
+    "instance stepped beside it, so learning and returns may be wrong. If they use one server or file, give each its "
+    "own by a parameter worker_index. If you gave --instances-per-process, omit it",
 }
 
 
-def failure_warning(verdict: str, separating: str) -> str:
-    """The warning about a verdict, or '' if it needs none. `separating` are the options that the warning advises."""
-    if verdict not in _FAILURES:
-        return ""
-    return _FAILURES[verdict].format(separating) + " (--replay-check false omits this check)"
+def failure_warning(verdict: str) -> str:
+    """The warning about a verdict, or '' if it needs none."""
+    return _FAILURES.get(verdict, "")

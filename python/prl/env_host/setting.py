@@ -31,6 +31,12 @@ class Setting:
     index_base: int | None = None  # --worker-index-base, if it was given
     close_seconds: float = 5.0  # for each instance
     described: bool = False  # an instance has been made before, to read the spaces
+    # How the instances are held: shared (all in the interpreter), forked (in processes that it forks after the import)
+    # or imported (in processes that each import the module).
+    hosting: str = "shared"
+    instances_per_process: int = 0  # 0 if it was not given
+    overlap: bool = False  # instances whose steps sleep may step at the same time
+    replay_check: bool = False
 
 
 def split_words(words: Sequence[str]) -> tuple[Setting, Sequence[str]]:
@@ -54,5 +60,9 @@ def split_words(words: Sequence[str]) -> tuple[Setting, Sequence[str]]:
         int(last["--index-base"]) if "--index-base" in last else None,
         float(last.get("--close-seconds", Setting.close_seconds)),
         "--described" in last,
+        hosting=last.get("--hosting", "shared"),
+        instances_per_process=int(last.get("--instances-per-process", 0)),
+        overlap="--overlap" in last,
+        replay_check="--replay-check" in last,
     )
     return setting, words[len(own) :]

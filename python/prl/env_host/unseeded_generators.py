@@ -9,6 +9,7 @@ import os
 import random
 import sys
 import traceback
+import weakref
 from collections.abc import Iterator
 from types import FrameType
 from typing import Any
@@ -20,10 +21,13 @@ from prl.env_host.warn import Kind, warn
 
 # An environment may make a generator in every step, and noting one can take a millisecond.
 _MOST_LOOKS = 256
+# Without a seed, PyTorch takes at least 53 bits from the system. Seeds that people choose are smaller.
+LARGEST_TORCH_SEED = 2**32
 
 # The file and line that made each bit generator.
 places: dict[Any, str] = {}
 places_of_spaces: dict[Any, str] = {}
+_python_generators: weakref.WeakSet[random.Random] = weakref.WeakSet()
 _pauses: list[None] = []
 looks = 0  # how often the environment has asked the system for a seed, up to _MOST_LOOKS
 
@@ -78,7 +82,34 @@ def _watch_seed_of(module: Any) -> None:
     module.seed = seed
 
 
+def _note_python_generators() -> None:
+    original = random.Random.seed
+
+    @functools.wraps(original)
+    def seed(generator: random.Random, a: Any = None, version: int = 2) -> None:
+        if a is None:
+            _python_generators.add(generator)
+        else:
+            _python_generators.discard(generator)
+        original(generator, a, version)
+
+    random.Random.seed = seed  # type: ignore[method-assign, assignment]
+
+
+def seed_anew() -> None:
+    """Gives the unseeded generators other seeds from the system. All forks would otherwise draw the same numbers."""
+    with not_noting():
+        for generator in (*places, *places_of_spaces):
+            generator.state = type(generator)().state
+    for python_generator in list(_python_generators):
+        python_generator.seed()
+    torch = sys.modules.get("torch")
+    if torch is not None and torch.initial_seed() > LARGEST_TORCH_SEED:
+        torch.default_generator.seed()
+
+
 def watch_global_seeds() -> None:
+    _note_python_generators()
     _watch_seed_of(random)
     _watch_seed_of(np.random)
 

@@ -18,7 +18,6 @@ from prl.env_host.actions import action_size, batch_reader_of
 from prl.env_host.errors import ContractError
 from prl.env_host.fields import Part, Path, name_of, required_entry
 from prl.env_host.generator_watch import GeneratorWatch
-from prl.env_host.global_random import LateUseWatch
 from prl.env_host.infos import EarlierInfoWatch, number_of
 from prl.env_host.inspection import LARGEST_INT, Inspection
 from prl.env_host.masks import LateMaskWatch, mask_in, mask_method
@@ -33,11 +32,11 @@ from prl.env_host.shared_batch import (
     STEP,
     TERMINATED,
     TRUNCATED,
+    Shape,
     SharedBatch,
 )
 from prl.env_host.states import StateFields
 from prl.env_host.tensors import holds_tensor, on_host
-from prl.env_host.variable_watch import VariableWatch
 from prl.env_host.vec_env import VecEnvAdapter
 from prl.env_host.warn import Kind, layers_of, warn, wrapper_warnings
 from prl.observation_parts import MASK_KEYS
@@ -125,7 +124,7 @@ class VectorBatch:
         self._earlier_infos = EarlierInfoWatch(setting.info_keys)
         members = getattr(layers_of(vector)[-1], "envs", None)
         watched = members if isinstance(members, list) else [vector]
-        self._watches = (LateUseWatch(), GeneratorWatch(watched), VariableWatch(watched))
+        self._generators = GeneratorWatch(watched)
         self._steps = 0
         self._terminated = 0  # a byte for each member
         self._gives_tensors = False
@@ -179,7 +178,7 @@ class VectorBatch:
     def map(self, descriptor: int) -> SharedBatch:
         count, fields = self._vector.num_envs, self._found.fields
         size = action_size(self._vector.single_action_space)
-        shared = SharedBatch(descriptor, count, self._found.row_size, size, len(self._info_keys))
+        shared = SharedBatch(descriptor, Shape(count, self._found.row_size, size, len(self._info_keys)))
         self._writers: list[tuple[Path, Writer]]
         if isinstance(fields, StateFields):
             of_members = [fields.writer(row) for row in shared.observations]
@@ -208,9 +207,8 @@ class VectorBatch:
             elif any(commands):
                 self._step(shared, commands.count(STEP) == len(commands))
                 self._steps += 1
-                for watch in self._watches:
-                    if self._steps == watch.next_look:
-                        watch.look()
+                if self._steps == self._generators.next_look:
+                    self._generators.look()
             if not again():
                 return
 
