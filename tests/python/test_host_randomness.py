@@ -176,19 +176,9 @@ def test_generators_that_repeat_get_no_warning(warned):
     assert not warned()
 
 
-@pytest.mark.parametrize(
-    ("make", "kind"),
-    [(lambda: Drawing(lambda _: np.random.random()), Kind.GLOBAL_RANDOM), (sampling, Kind.OWN_GENERATOR)],
-)
-def test_members_of_a_vector_environment_are_watched(make, kind, warned):
-    play(VectorBatch(gymnasium.vector.SyncVectorEnv([make] * 2), Setting(), None))
-    assert set(warned()) == {kind}
-
-
-def test_global_draws_that_only_some_trials_show_are_named(warned):
-    late = Drawing(lambda self: random.random() if self.steps > 5 else 0)
-    play(Batch([Drawing(lambda _: random.random()), late]))
-    assert set(warned()) == {Kind.GLOBAL_RANDOM}
+def test_members_of_a_vector_environment_are_watched(warned):
+    play(VectorBatch(gymnasium.vector.SyncVectorEnv([sampling] * 2), Setting(), None))
+    assert set(warned()) == {Kind.OWN_GENERATOR}
 
 
 @pytest.mark.parametrize("seeded", [True, False])

@@ -18,4 +18,4 @@ _FAILURES = {
 
 def failure_warning(verdict: str) -> str:
     """The warning about a verdict, or '' if it needs none."""
-    return _FAILURES.get(verdict, "")
+    return f"{_FAILURES[verdict]} (found by --replay-check)" if verdict in _FAILURES else ""

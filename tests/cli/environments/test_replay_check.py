@@ -1,23 +1,20 @@
-"""An environment that ignores its seed or shares a simulator gets a warning, and no advice that mixes its instances."""
+"""An environment that ignores its seed or shares a simulator gets a warning from the check that the user asked for."""
 
 import json
 import re
 from collections import Counter
 
 import pytest
-from program import PRL, ROOT, run, train
+from program import ROOT, run, train
 from scripted_advice import advise
 from workloads import MPI, evaluated, training_words, user_env
-
-from experiments.reproduce import load_task, parse_arguments
-from prl.advice.candidates import candidates
-from prl.advice.workload import Workload
 
 pytestmark = pytest.mark.preloaded("gymnasium")
 
 ENVIRONMENTS = f"py:{ROOT}/tests/support/replay_envs.py"
 CHECK = "--replay-check true"
-ONE_WORLD = f"--env {ENVIRONMENTS}:Side --env-arg world=process"
+SHARING = "--instances-per-process 4"
+ONE_WORLD = f"--env {ENVIRONMENTS}:Side --env-arg world=process {SHARING}"
 
 
 def failures(record):
@@ -42,7 +39,8 @@ def most_instances_in_a_process(folder):
     ("environment", "verdict"),
     [
         ("Side", "passed"),
-        ("Side --env-arg world=process", "disturbed"),
+        ("Side --env-arg world=process", "passed"),
+        (f"Side --env-arg world=process {SHARING}", "disturbed"),
         ("Side --env-arg world=file", "disturbed"),
         ("Loading", "passed"),
         ("Days", "unrepeatable"),
@@ -52,11 +50,11 @@ def most_instances_in_a_process(folder):
         ("FixedSeed", "same-for-all-seeds"),
         ("HardCoded", "same-for-all-seeds"),
         ("Deterministic", "passed"),
-        ("Lagging", "disturbed"),
+        (f"Lagging {SHARING}", "disturbed"),
         ("Gust", "unrepeatable"),
         ("LastRow --algorithm ppo --preset atari", "unrepeatable"),
         ("normalised --env-arg inside=True", "passed"),
-        ("normalised --env-arg world=process", "disturbed"),
+        (f"normalised --env-arg world=process {SHARING}", "disturbed"),
         ("Unserved --env-arg fault=exit", "passed"),  # a profile tries no spare number
         ("SecondNeverSteps", "unchecked"),
     ],
@@ -71,9 +69,9 @@ def test_each_fault_gets_its_verdict_and_one_warning(tmp_path, environment, verd
 @pytest.mark.parametrize(
     ("environment", "is_disturbed", "gives_up"),
     [
-        ("Numbered --env-arg highest=99 --env-arg world=process", True, False),
+        ("Numbered --env-arg highest=99 --env-arg world=file", True, False),
         ("Numbered --env-arg highest=99 --env-arg waits=True --env-timeout 2", False, True),
-        ("Unserved --env-arg fault=reset --env-arg world=process", True, False),
+        (f"Unserved --env-arg fault=reset --env-arg world=process {SHARING}", True, False),
         ("Unserved --env-arg fault=step", False, False),
         ("Unserved --env-arg fault=exit", False, True),
     ],
@@ -106,9 +104,8 @@ def test_without_a_request_the_environment_gets_no_further_call(tmp_path, mode):
     assert calls_in(tmp_path) == {0: "ic", 1: f"ir{episode}c"}
 
 
-def test_the_check_closes_its_instances_and_reports_its_seconds(tmp_path, monkeypatch):
-    monkeypatch.setenv("PRL_REPLAY_CHECK", "true")
-    options = f"--env {ENVIRONMENTS}:Logged --envs 2 --steps-per-round 64 --rounds 1"
+def test_the_check_closes_its_instances_and_reports_its_seconds(tmp_path):
+    options = f"--env {ENVIRONMENTS}:Logged --envs 2 --steps-per-round 64 --rounds 1 {CHECK}"
     outcome = run(f"train {options} --record record.json".split(), tmp_path)
     calls = calls_in(tmp_path)
     assert all(re.fullmatch("ir.*s.*c", calls[number]) for number in (0, 900))
@@ -121,21 +118,6 @@ def test_a_slow_call_finishes_before_the_check_gives_up(tmp_path):
     assert gave_up(record) and (tmp_path / "finished").exists() and not (tmp_path / "lock").exists()
 
 
-@pytest.mark.parametrize(
-    ("options", "has_hint"),
-    [
-        ("--env-arg world=process --envs 16", True),
-        (f"--env-arg world=process --envs 16 {CHECK}", False),
-        ("--envs 16", False),
-        ("--envs 1 --learning-rate 0", False),
-    ],
-)
-def test_a_training_that_does_not_improve_names_the_check(tmp_path, options, has_hint):
-    words = f"train --env {ENVIRONMENTS}:Side --preset fast --steps-per-round 256 --rounds 40 {options}"
-    outcome = run(words.split(), tmp_path)
-    assert outcome.status == 0 and outcome.output.count("--replay-check") == has_hint
-
-
 def test_a_fixed_level_may_be_intended(tmp_path):
     (warning,) = failures(profile(tmp_path, f"--env {ENVIRONMENTS}:HardCoded --envs 1"))
     assert "level" in warning
@@ -145,15 +127,6 @@ def test_a_fixed_level_may_be_intended(tmp_path):
 def test_sound_environments_pass(tmp_path, name):
     found = profile(tmp_path, f"--env gym:{name} --envs 4")
     assert (found["replay_check"], found["rendering_warning"]) == ("passed", "")
-
-
-def test_the_remedy_for_one_world_earns_the_best_return_and_makes_no_second_instance(tmp_path):
-    options = ONE_WORLD, CHECK, "--preset fast --envs 2 --steps-per-round 256 --rounds 24"
-    record = train(tmp_path, *options, "--workers 2 --final-episodes 2")
-    assert record["final_evaluation"]["returns"] == [10, 10] and not failures(record)
-    assert most_instances_in_a_process(tmp_path) == 1
-    (warning,) = failures(train(tmp_path, *options, "--rounds 1"))
-    assert "--workers 2" in warning
 
 
 def test_the_second_instance_has_a_number_of_its_own_and_is_closed(tmp_path):
@@ -203,58 +176,6 @@ def test_an_error_within_the_check_is_named_and_left_to_the_training(tmp_path, f
     assert outcome.status == 1 and named in outcome.errors and "replay check gave up" in outcome.errors
 
 
-def test_advice_gives_each_instance_a_worker(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    options = f"{ONE_WORLD} --algorithm a2c --envs 2 --steps-per-round 32 --budget 8s --cores 8"
-    found = advise(monkeypatch, options, launch_seconds=1)
-    assert failures(found["workload"]["profile"])
-    for row in (found["advised"], *found["this_machine"]["curve"], *found["other_machine"]["curve"]):
-        assert row["workers"] == 2
-    assert all(row["workers"] == row["environments"] for row in found["more_environments"])
-
-
-@pytest.mark.parametrize(("given", "counts"), [("--envs 6 --workers 2", {1, 2}), ("--envs 4 --workers 2,4", {2, 4})])
-def test_advice_keeps_the_given_workers(tmp_path, monkeypatch, given, counts):
-    monkeypatch.chdir(tmp_path)
-    options = f"--env {ENVIRONMENTS}:Days --algorithm a2c --steps-per-round 48 --budget 8s {given}"
-    found = advise(monkeypatch, options, launch_seconds=1)
-    assert {row["workers"] for row in found["this_machine"]["curve"]} == counts
-    assert found["advised"]["workers"] in ({4} if 4 in counts else counts)
-
-
-@pytest.mark.parametrize(("environments", "network", "most"), [(1024, {}, 256), (8, {"network": "py:net"}, 2)])
-def test_a_failure_lifts_no_limit_of_the_advice(environments, network, most):
-    found = {"replay_warning": "failed", "networks": 1, "machine": {}, "configuration": network}
-    workload = Workload("", environments, 1024, 1.0, 1.0, 1, 2, found)
-    assert max(mode.workers for mode in candidates(workload, 2)) == most
-
-
-@pytest.mark.parametrize("given", ["--envs 16 --workers 2", "--envs 48"])
-def test_a_failure_changes_no_study_whose_workers_are_given_or_limited(tmp_path, monkeypatch, capsys, given):
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("experiments.problem.design.ask_runner", lambda *_: {})
-    options = f"--prl {PRL} --env {ENVIRONMENTS}:Days --algorithm a2c --steps-per-round 96 --budget 10h {given}"
-    plans = []
-    for check in ("true", "false"):
-        (study,) = load_task(parse_arguments(f"{options} --replay-check {check} --output {check}".split())).studies
-        plans.append({(cell.name, cell.worker_counts) for cell in study.cells if "speedup" in cell.shows})
-    assert plans[0] == plans[1] and capsys.readouterr().err.count("fewer --envs") == 1
-
-
-def test_generated_and_own_studies_note_the_failure(tmp_path, monkeypatch, capsys):
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("experiments.problem.design.ask_runner", lambda *_: {})
-    options = f"--prl {PRL} {ONE_WORLD} --algorithm a2c --envs 3 --steps-per-round 48 --budget 1h --output out"
-    (written,) = load_task(parse_arguments(options.split())).studies
-    assert {cell.worker_counts for cell in written.cells if "{workers}" in cell.name} == {(3,)}
-    own = f'options = {{ env = "{ENVIRONMENTS}:Days", envs = 2 }}\ngroups.speed.cells.serial = {{}}'
-    (tmp_path / "own.toml").write_text(own)
-    (read,) = load_task(parse_arguments(f"--prl {PRL} --study own.toml --output own".split())).studies
-    assert capsys.readouterr().err.count("--replay-check") == 2
-    for study in (written, read):
-        assert all(cell.separate_instances for cell in study.cells) and "--replay-check" in study.left_out[0]
-
-
 @pytest.mark.preloaded(None)  # a preloaded interpreter is no descendant of prl
 def test_a_solver_in_another_process_is_cpu_bound(tmp_path):
     assert profile(tmp_path, f"--env {ENVIRONMENTS}:Solver")["cpu_share"] > 0.7
@@ -266,4 +187,4 @@ def test_training_and_advice_name_the_rendering(tmp_path, monkeypatch, environme
     monkeypatch.setenv("SDL_VIDEODRIVER", "dummy")
     options = f"--env {environment} --algorithm a2c --envs 2 --steps-per-round 8"
     assert any("rendering" in warning for warning in train(tmp_path, options, CHECK, "--rounds 1")["warnings"])
-    assert advise(monkeypatch, f"{options} --budget 3s", launch_seconds=1)["bottleneck"] == "rendering"
+    assert advise(monkeypatch, f"{options} --budget 3s {CHECK}", launch_seconds=1)["bottleneck"] == "rendering"
