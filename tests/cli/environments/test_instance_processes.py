@@ -55,6 +55,7 @@ def test_rollouts_in_turn_equal_those_of_one_interpreter(tmp_path, options):
     assert digest(tmp_path, options, SHORT) == digest(tmp_path, options, SHORT, "--instances-per-process 4")
 
 
+@pytest.mark.preloaded(None)
 def test_a_worker_imports_once_and_its_forks_repeat_no_numbers_and_no_output(tmp_path):
     logs = {"HEADED_LOG": "headed", "IMPORTS_LOG": "imports"}
     train(tmp_path, f"{ENVIRONMENTS}:Telling", SHORT, environment=logs)
