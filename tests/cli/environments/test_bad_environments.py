@@ -111,7 +111,7 @@ def test_a_failure_in_an_evaluation_keeps_the_policy(tmp_path, evaluation):
 @pytest.mark.preloaded("gymnasium")
 def test_a_failure_before_the_first_round_replaces_no_policy(tmp_path, name, cause):
     (tmp_path / "run.policy").write_text("earlier work")
-    assert cause in failed_run(tmp_path, user_env(tmp_path, name), THREADS)[0]
+    assert cause in failed_run(tmp_path, user_env(tmp_path, name), THREADS, "--instances-per-process 4")[0]
     assert (tmp_path / "run.policy").read_text() == "earlier work"
 
 
