@@ -81,7 +81,7 @@ def _gets_cnn(choice: str, path: Path, image: Image) -> bool:
 
 def _bounds(bounds: NDArray[Any], widest: Callable[[Any], Any]) -> Any:
     """A Box's bounds for a file's header: one number if all are equal or too many, and None for no bound."""
-    single = bounds.size > MOST_BOUNDS or np.unique(bounds).size == 1
+    single = bounds.size > MOST_BOUNDS or len(set(bounds.flat)) == 1
     values = [one if math.isfinite(one) else None for one in map(float, [widest(bounds)] if single else bounds.flat)]
     return values[0] if single else values
 

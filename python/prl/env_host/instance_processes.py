@@ -21,7 +21,7 @@ from prl.env_host import connection, ending, process_memory
 from prl.env_host.connection import DONE, HANG
 from prl.env_host.errors import ContractError, CrashError
 from prl.env_host.forking import Forker
-from prl.env_host.ring import FAILED, SIZE_BYTES, Member, Pipe, Ring, hand_over
+from prl.env_host.ring import FAILED, SIZE_BYTES, Member, Pipe, Ring
 from prl.env_host.setting import Setting
 
 _MILLISECONDS_BETWEEN_LOOKS = 100
@@ -141,7 +141,8 @@ class InstanceProcesses:
         cpus = os.sched_getaffinity(0)
         began = time.monotonic()
         ring.slept_seconds[0] = 0.0
-        hand_over(self._living[0], self._to_first, request)
+        ring.keep_to_this_cpu()
+        ring.hand_over(self._living[0], self._to_first, request)
         answer = self._await_answer()
         os.sched_setaffinity(0, cpus)
         is_sleepy = ring.slept_seconds[0] > _LEAST_SLEEPING_SHARE * (time.monotonic() - began)

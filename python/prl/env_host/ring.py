@@ -8,7 +8,6 @@ Each process works on its own rows of the shared batch, and sends prl its warnin
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import mmap
 import os
 import pickle
@@ -21,7 +20,7 @@ from prl.env_host.connection import DONE, send_warnings
 
 FAILED = b"!"
 SIZE_BYTES = 8
-_current_cpu = ctypes.PyDLL(None).sched_getcpu
+_CPU_FIELD = 36  # of /proc/PID/stat, counted from the field after the name
 
 
 class Pipe(NamedTuple):
@@ -44,12 +43,18 @@ class Ring:
         self.working = _words(size, "q")
         self.slept_seconds = _words(1, "d")  # in the running request, if the processes were told to measure it
         self.overlapping = _words(1, "q")  # whether a process passes a request on before it does its own part
+        self._cpu = _words(1, "q")
+        self._status = os.open("/proc/self/stat", os.O_RDONLY)
 
+    def keep_to_this_cpu(self) -> None:
+        """The interpreter calls this before a request, whose processes then all wake on its present CPU."""
+        fields = os.pread(self._status, 4096, 0).rpartition(b")")[2].split()
+        self._cpu[0] = int(fields[_CPU_FIELD])
 
-def hand_over(process: int, pipe: Pipe, message: bytes) -> None:
-    """Wakes a process on this CPU. The kernel would choose an idle one, which takes longer than a cheap step."""
-    os.sched_setaffinity(process, (_current_cpu(),))
-    os.write(pipe.writer, message)
+    def hand_over(self, process: int, pipe: Pipe, message: bytes) -> None:
+        """Wakes a process. The kernel would choose an idle CPU for it, which takes longer than a cheap step."""
+        os.sched_setaffinity(process, self._cpu)
+        os.write(pipe.writer, message)
 
 
 class Member:
@@ -102,9 +107,9 @@ class Member:
             if sleeps > self._began[2]:
                 ring.slept_seconds[0] += (wall - self._began[0]) - (running - self._began[1])
         if self._is_last:
-            hand_over(ring.interpreter, ring.to_interpreter, DONE)
+            ring.hand_over(ring.interpreter, ring.to_interpreter, DONE)
         else:
-            hand_over(ring.processes[self._place + 1], self._following, self._request)
+            ring.hand_over(ring.processes[self._place + 1], self._following, self._request)
 
     def leave(self) -> None:
         """Waits until all instances are closed, since a module's exit handlers may remove what another still needs."""
