@@ -42,10 +42,9 @@ def main() -> None:
     stop_by_signals()
     try:
         if command in ("train", "profile"):
-            from prl.zoo import expansion
+            from prl.zoo import expanded
 
-            words, variables = expansion(words)
-            become(program(), [command, *words], {**os.environ, **variables})
+            become(program(), [command, *expanded(words)], dict(os.environ))
         if command not in _MODULES:
             _run_suite(command, words)
         sys.exit(import_module(_MODULES[command]).main(words))

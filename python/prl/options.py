@@ -5,6 +5,7 @@ from __future__ import annotations
 import tomllib
 from collections.abc import Sequence
 from contextlib import suppress
+from typing import Any
 
 from prl.sb3_keywords import KEYWORDS
 
@@ -44,17 +45,30 @@ def typed(words: Sequence[str]) -> dict[str, str]:
     return {name_of(word): word.partition("=")[2] or after for word, after in pairs if word.startswith("--")}
 
 
-def given(words: Sequence[str]) -> dict[str, str]:
-    """The options on the command line together with those of the --config file."""
-    options = typed(words)
-    if config := options.get("--config"):
+def _of_config_file(words: Sequence[str]) -> dict[str, Any]:
+    if config := typed(words).get("--config"):
         with suppress(OSError, ValueError, RecursionError), open(config, "rb") as file:
             # The parser takes quadratic time over a key of very many parts.
             content = file.read(1 << 20)
             if content.count(b".") < 2000:
                 table = tomllib.loads(content.decode("utf-8-sig"))
-                return {name_of(f"--{key}".replace("_", "-")): str(value) for key, value in table.items()} | options
-    return options
+                return {name_of(f"--{key}".replace("_", "-")): value for key, value in table.items()}
+    return {}
+
+
+def given(words: Sequence[str]) -> dict[str, str]:
+    """The options on the command line together with those of the --config file."""
+    return {name: str(value) for name, value in _of_config_file(words).items()} | typed(words)
+
+
+def environment_keys(words: Sequence[str]) -> set[str]:
+    """The keys of all --env-arg, on the command line and in the --config file."""
+    of_file = _of_config_file(words).get("--env-arg", [])
+    arguments = list(of_file) if isinstance(of_file, list | dict) else [of_file]
+    for word, after in zip(words, [*words[1:], ""], strict=False):
+        if name_of(word) == "--env-arg":
+            arguments.append(word.partition("=")[2] or after)
+    return {str(argument).partition("=")[0].strip() for argument in arguments}
 
 
 def without(words: Sequence[str], *names: str) -> list[str]:

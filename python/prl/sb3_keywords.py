@@ -3,22 +3,29 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import math
 import numbers
 import re
-import sys
 import tomllib
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from prl.sb3_gaps import check_left_out, left_out_earlier, remedy, train_freq_in_steps
+from prl.errors import MEASURE_OWN_TRAINER, Error
 
 _NUMBER = r"[-+]?(\d[\d_]*\.?\d*|\.\d+)([eE][-+]?\d+)?"
-_LEFT_OUT = "cannot be expressed, and is left out"
 _GROUPS = ("policy_kwargs", "normalize")
+# Gymnasium's tasks whose episodes end only at their time limit, and that limit.
+_EPISODE_STEPS = {"pendulum": 200, "halfcheetah": 1000, "swimmer": 1000, "reacher": 50, "pusher": 100}
+_OF_NETWORK = re.compile("policy|net_arch|activation_fn|.*features_extractor.*")
+_REMEDIES = {
+    "train_freq": "these episodes have no fixed length, so give --train-freq the number of steps between updates",
+    "target_kl": "give --target-kl None and limit the updates with --epochs",
+    "learning_rate": "give a number, or a schedule that falls linearly to 0",
+    "clip_range": "give a number, or a schedule that falls linearly to 0",
+    "vec_env_wrapper": "remove it and apply it in a py: factory that takes num_envs",
+}
 
 
 @dataclass(frozen=True)
@@ -30,6 +37,7 @@ class Keyword:
     same: str = ""
     sets: str = ""
     only: list[str] | None = None
+    ignored: bool = False
     means: dict[str, str] = field(default_factory=dict)
     schedule: str = ""
     part: str = "model"
@@ -94,6 +102,8 @@ def _text(key: str, value: Any) -> str | None:
     if key in ("policy", "tensorboard_log"):
         return text if key != "policy" or re.fullmatch(r"\w+Policy", text) else None
     text = text.lower()
+    if key.endswith("_class"):
+        return text.rpartition(".")[2]
     if key == "activation_fn":
         return name if (name := text.rpartition(".")[2]) in ("relu", "tanh") else None
     if re.fullmatch(_NUMBER, text):
@@ -114,65 +124,99 @@ def _schedule(value: Any) -> tuple[Any, bool | None]:
     return first, all(math.isclose(value(left), first * left, rel_tol=1e-6) for left in remaining) or None
 
 
-def _options(keyword: Keyword, value: Any) -> tuple[dict[str, str], str]:
-    """The options for one keyword, and a phrase on what is lost in translation, or ''."""
+def _options(keyword: Keyword, value: Any) -> dict[str, str] | None:
+    """The options for one keyword, or None if prl cannot follow its value."""
+    if keyword.ignored or (keyword.name == "tensorboard_log" and not value):
+        return {}
     if keyword.name == "net_arch":
-        return (layers, "") if (layers := _layers(value)) else ({}, _LEFT_OUT)
+        return _layers(value)
     value, annealed = _schedule(value) if keyword.schedule else (value, False)
     text = _text(keyword.name, value)
-    # The program warns of target_kl itself, and says what its absence means for the epochs.
-    if keyword.only is not None and keyword.name != "target_kl":
-        return {}, "" if text in keyword.only else _LEFT_OUT
-    if text in (None, "{}"):
-        return {}, _LEFT_OUT
+    if keyword.only is not None:
+        return {} if text in keyword.only else None
+    if text in (None, "{}") or annealed is None:
+        return None
     name = "total_target_entropy" if keyword.name == "target_entropy" else keyword.same or keyword.name
-    options = {name: str(text)} | ({keyword.schedule: "true"} if annealed else {})
-    return options, "is neither constant nor linear to 0, and stays at its first value" if annealed is None else ""
+    return {name: str(text)} | ({keyword.schedule: "true"} if annealed else {})
 
 
-def announced(warnings: list[str]) -> dict[str, str]:
-    """Prints the warnings, and returns the environment variable from which the program copies them into its record."""
-    for warning in warnings:
-        print(f"prl: warning: {warning}", file=sys.stderr)
-    return {"PRL_EARLIER_WARNINGS": json.dumps(warnings)}
+def _train_freq_in_steps(train_freq: Any, options: Mapping[str, Any]) -> int | None:
+    """The steps of a train_freq in episodes, or None if it is none or their length varies."""
+    match train_freq:
+        case [int(episodes), unit] if getattr(unit, "value", unit) == "episode":
+            task = re.fullmatch(r"(?:gym:)?(\w+)-v\d", str(options.get("env", "Pendulum-v1")).lower())
+            if task and task[1] in _EPISODE_STEPS and not options.keys() & {"max_episode_steps", "env_arg"}:
+                return episodes * _EPISODE_STEPS[task[1]]
+    return None
+
+
+def _take_optimiser(algorithm: str, flat: dict[str, Any], beside: Mapping[str, Any]) -> dict[str, str]:
+    """Takes those keywords of the optimiser out of `flat` that prl's own options express."""
+    optimiser = _text("optimizer_class", flat.get("optimizer_class"))
+    arguments = flat.get("optimizer_kwargs")
+    only_epsilon = isinstance(arguments, Mapping) and list(arguments) == ["eps"]
+    if algorithm == "a2c" and optimiser == "rmsproptflike" and only_epsilon:
+        if "rmsprop_epsilon" not in beside:
+            raise Error(
+                "RMSpropTFLike starts its mean square at 1, and prl's RMSProp at 0: to train with the latter, give "
+                f"--rmsprop-epsilon {flat['optimizer_kwargs']['eps']}"
+            )
+        del flat["optimizer_class"], flat["optimizer_kwargs"]
+    elif algorithm == "a2c" and optimiser == "adam":
+        del flat["optimizer_class"]
+        flat["use_rms_prop"] = False
+    elif algorithm in ("ppo", "dqn") and only_epsilon:
+        return {"adam_epsilon": str(flat.pop("optimizer_kwargs")["eps"])}
+    return {}
+
+
+def _move_layers_to_heads(options: dict[str, str]) -> None:
+    """net_arch describes the layers behind an LSTM or a CNN, whereas --hidden describes those before or within it."""
+    layers = options.pop("hidden", "64,64")
+    options.setdefault("policy_hidden", layers)
+    options.setdefault("value_hidden", layers)
+
+
+def _refusal(algorithm: str, key: str, value: Any, keyword: Keyword | None) -> Error:
+    remedy = _REMEDIES.get(key, "remove it")
+    if _OF_NETWORK.fullmatch(key) and algorithm in ("ppo", "a2c", "dqn"):
+        remedy = "build the network in PyTorch and give --network py:FILE:CALLABLE"
+    elif keyword is not None and keyword.only and not key.endswith(("_class", "_kwargs")):
+        remedy = f"remove it or give --{key.replace('_', '-')} {keyword.only[0]}"
+    shown = getattr(value, "__name__", value)
+    return Error(f"prl's {algorithm} cannot train with {key} {shown!s:.60}: {remedy}, or {MEASURE_OWN_TRAINER}")
 
 
 def translated(
-    algorithm: str, settings: Mapping[Any, Any], beside: Mapping[str, Any] | None = None
-) -> tuple[dict[str, str], list[str]]:
-    """Options by their names with underscores, and a warning for each keyword that they do not carry over exactly.
+    algorithm: str, settings: Mapping[Any, Any], beside: Mapping[str, Any] | None = None, has_cnn: bool = False
+) -> dict[str, str]:
+    """Options by their names with underscores. Raises Error for a keyword that prl cannot follow.
 
-    `beside` has the run's other options by such names, which override the settings. Raises Error.
+    `beside` has the run's other options by such names, which override the settings.
     """
     beside = beside or {}
-    known, flat = keywords_of(algorithm), dict(_flat(settings))
-    options: dict[str, str] = {}
-    warnings = []
-    for key in left_out_earlier(algorithm, flat, beside):
-        del flat[key]
-        warnings.append(
-            f"{key} is left out: the resumed run keeps its stored settings, although a new run would differ"
-        )
-    arguments = flat.get("optimizer_kwargs")
-    like_tensorflow = "RMSpropTFLike" in str(flat.get("optimizer_class")) and algorithm == "a2c"
-    if like_tensorflow and isinstance(arguments, Mapping) and list(arguments) == ["eps"]:
-        del flat["optimizer_class"], flat["optimizer_kwargs"]
-        options["rmsprop_epsilon"] = _text("eps", arguments["eps"]) or ""
-        warnings.append("optimizer_class RMSpropTFLike: prl's mean square starts at 0, not at 1")
-    if algorithm == "a2c" and re.search(r"\bAdam\b", str(flat.get("optimizer_class"))):
-        del flat["optimizer_class"]
-        flat["use_rms_prop"] = False
-    if steps := train_freq_in_steps(flat.get("train_freq"), beside):
+    known = keywords_of(algorithm)
+    flat = {str(key): value for key, value in _flat(settings) if value is not None}
+    options = _take_optimiser(algorithm, flat, beside)
+    if steps := _train_freq_in_steps(flat.get("train_freq"), beside):
         flat["train_freq"] = steps
+    policy = str(beside.get("policy", flat.get("policy")))
+    has_lstm = re.search("(?i)lstm|recurrent", f"{policy} {beside.get('algorithm')} {beside.get('recurrent')}")
+    lstm_width = flat.pop("lstm_hidden_size", None) if has_lstm else None
+    if lstm_width is not None and flat.get("net_arch") in ([], {"pi": [], "vf": []}):
+        del flat["net_arch"]
+        options["hidden"] = "none"
     for key, value in flat.items():
-        if value is None:
-            continue
-        made, lost = _options(known[key], value) if key in known else ({}, _LEFT_OUT)
-        options |= made
-        is_open = key in known and known[key].only is None and (known[key].same or key) not in beside
-        if lost == _LEFT_OUT and (is_open or key == "optimizer_class"):
-            check_left_out(key, {**flat, **beside})
-        if lost:
-            shown = f" {value!r:.60}" if isinstance(value, str | int | float) else ""
-            warnings.append(f"{key}{shown} {lost}: {remedy(algorithm, key)}")
-    return options, warnings
+        keyword = known.get(key)
+        made = _options(keyword, value) if keyword else None
+        is_overridden = keyword is not None and (keyword.same or key) in beside
+        if made is not None:
+            options |= made
+        elif not is_overridden and not ("network" in beside and _OF_NETWORK.fullmatch(key)):
+            raise _refusal(algorithm, key, value, keyword)
+    if lstm_width is not None:
+        _move_layers_to_heads(options)
+        options["hidden"] = str(lstm_width)  # prl's LSTM is as wide as the last hidden layer
+    elif (has_cnn or policy.startswith("Cnn")) and "hidden" in options and "policy_hidden" not in options:
+        _move_layers_to_heads(options)
+    return options

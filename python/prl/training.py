@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import signal
 import subprocess
@@ -16,7 +17,7 @@ from prl.env_host import caller, pickled
 from prl.errors import Error
 from prl.program import checked_program, variables
 from prl.records import Record, load_record, read_json
-from prl.sb3_keywords import ALGORITHMS, KEYWORDS, announced, translated
+from prl.sb3_keywords import ALGORITHMS, KEYWORDS, translated
 
 LONGEST_ARGUMENT = keyword_arguments.LONGEST_ARGUMENT
 _MOST_COPIED_MEGABYTES = 8
@@ -38,8 +39,8 @@ def _texts(value: Any) -> list[str]:
     return [] if value is None else [str(value)]
 
 
-def _from_sb3(options: dict[str, Any]) -> tuple[dict[str, Any], list[str]]:
-    """Translates values that only Stable-Baselines3 takes, such as policy_kwargs. Returns options and warnings."""
+def _from_sb3(options: dict[str, Any]) -> dict[str, Any]:
+    """Translates values that only Stable-Baselines3 takes, such as policy_kwargs. Raises Error."""
     names = {one.name for one in KEYWORDS}
 
     def is_theirs(name: str, value: Any) -> bool:
@@ -53,26 +54,27 @@ def _from_sb3(options: dict[str, Any]) -> tuple[dict[str, Any], list[str]]:
 
     theirs = {name: value for name, value in options.items() if is_theirs(name, value)}
     if not theirs:
-        return options, []
+        return options
     algorithm = str(options.get("algorithm") or options.get("algo")).lower()
     discount = {"gamma": options["gamma"]} if "gamma" in options and "normalize" in theirs else {}
     others = {name: value for name, value in options.items() if name not in theirs and value is not None}
-    made, warnings = translated(algorithm if algorithm in ALGORITHMS else "ppo", theirs | discount, others)
-    return made | others, warnings
+    return translated(algorithm if algorithm in ALGORITHMS else "ppo", theirs | discount, others) | others
 
 
-def _environment_arguments(given: Any, folder: str, environment: dict[str, str], warnings: list[str]) -> list[str]:
+def _environment_arguments(given: Any, folder: str, environment: dict[str, str]) -> list[str]:
     texts, objects = keyword_arguments.spelled("env_arg", given)
     if objects:
         environment[pickled.ARGUMENTS_VARIABLE] = f"{folder}/arguments.pickle"
         _pickle("env_arg", objects, environment[pickled.ARGUMENTS_VARIABLE])
         megabytes = os.path.getsize(environment[pickled.ARGUMENTS_VARIABLE]) // 10**6
         if megabytes >= _MOST_COPIED_MEGABYTES:
-            warnings.append(
+            warning = (
                 f"every instance gets its own copy of at least {megabytes} MB of env_arg: give large data as "
                 f"NumPy arrays of at least {pickled.LARGE_BYTES:,} bytes each and without Python objects, which "
                 "instances share, or let a factory such as lambda: MyEnv(data) hold it"
             )
+            print(f"prl: warning: {warning}", file=sys.stderr)
+            environment["PRL_EARLIER_WARNINGS"] = json.dumps([warning])  # the program copies it into its record
     return [f"--env-arg={text}" for text in texts]
 
 
@@ -125,7 +127,7 @@ def _without_repeats(messages: list[str]) -> list[str]:
 
 
 def _run(command: list[str], options: dict[str, Any], folder: str, output: Any = None) -> None:
-    options, warnings = _from_sb3(options)
+    options = _from_sb3(options)
     environment = variables()
     if not isinstance(options.get("env"), str | os.PathLike | None):
         environment[pickled.VARIABLE] = f"{folder}/environment.pickle"
@@ -133,8 +135,7 @@ def _run(command: list[str], options: dict[str, Any], folder: str, output: Any =
     if ":" in str(options.get("env")):
         environment[caller.VARIABLE] = f"{folder}/caller.pickle"
         caller.write(str(options["env"]), environment[caller.VARIABLE])
-    words = _environment_arguments(options.pop("env_arg", None), folder, environment, warnings)
-    environment |= announced(warnings)
+    words = _environment_arguments(options.pop("env_arg", None), folder, environment)
     words += _network_options(options, folder, environment)
     words += [f"--{name.replace('_', '-')}={text}" for name, value in options.items() for text in _texts(value)]
     said = []

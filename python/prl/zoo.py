@@ -1,4 +1,4 @@
-"""Reads a hyperparameter file of RL Baselines3 Zoo as options of `prl train`. None of its text is evaluated."""
+"""Reads a hyperparameter file of RL Baselines3 Zoo as options of `prl train`, without evaluating its text."""
 
 from __future__ import annotations
 
@@ -6,15 +6,15 @@ import ast
 import re
 import sys
 from collections.abc import Sequence
-from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 import yaml
 
 from prl.errors import MEASURE_OWN_TRAINER, Error
-from prl.options import given, name_of, without
-from prl.sb3_keywords import ALGORITHMS, KEYWORDS, announced, keywords_of, translated
+from prl.options import environment_keys, given, name_of, without
+from prl.sb3_keywords import ALGORITHMS, KEYWORDS, keywords_of, translated
+from prl.zoo_task import TASK_KEYS, environment_arguments, is_atari, saved_environment
 
 _NAMING = "name the factory after its entry, such as CartPole for CartPole-v1, or give a file with that entry alone"
 _VARIANTS = {
@@ -26,15 +26,13 @@ _VARIANTS = {
 }
 # The zoo's other algorithms, each with the closest one of prl.
 _NOT_IN_PRL = {"ars": "ppo", "crossq": "sac", "ddpg": "sac", "her": "sac", "qrdqn": "dqn", "td3": "sac", "tqc": "sac"}
-# What prl's own Atari protocol does.
-_ATARI = {"frame_stack": 4, "env_wrapper": ["stable_baselines3.common.atari_wrappers.AtariWrapper"]}
 
 
 class _Loader(yaml.SafeLoader):  # type: ignore[misc]
     """Also reads the tags in the files that the zoo saves with an agent, as plain data."""
 
 
-_Loader.add_constructor("tag:yaml.org,2002:python/tuple", _Loader.construct_sequence)
+_Loader.add_constructor("tag:yaml.org,2002:python/tuple", lambda loader, node: tuple(loader.construct_sequence(node)))
 _Loader.add_multi_constructor("tag:yaml.org,2002:python/name:", lambda _loader, name, _node: name)
 _Loader.add_constructor(
     "tag:yaml.org,2002:python/object/apply:collections.OrderedDict",
@@ -77,17 +75,37 @@ def _read(path: Path) -> dict[Any, Any]:
     return entries
 
 
-def _entry(path: Path, environment: str) -> dict[Any, Any]:
-    entries = _read(path)
-    # The config.yml of a trained agent is one entry.
-    if "n_timesteps" in entries:
-        return entries
+def _saved_arguments(path: Path) -> dict[Any, Any]:
+    """The args.yml that the zoo saves beside an agent's config.yml."""
+    file = path.with_name("args.yml")
+    if path.stem != "config" or not file.exists():
+        return {}
+    try:
+        return _read(file)
+    except Error as error:
+        raise Error(f"{file}: {error}") from None
+
+
+def _saved_entry(entry: dict[Any, Any], arguments: dict[Any, Any]) -> dict[Any, Any]:
+    """A saved agent's settings, with those that the zoo's command line overrode."""
+    if arguments.get("trained_agent"):
+        raise Error("args.yml continues a trained_agent, which prl cannot load: remove that key to train anew")
+    # The zoo writes -1 for what was not given.
+    for key, least in (("n_timesteps", 1), ("seed", 0)):
+        if isinstance(arguments.get(key), int | float) and arguments[key] >= least:
+            entry[key] = arguments[key]
+    if arguments.get("env_kwargs"):
+        entry["env_kwargs"] = arguments["env_kwargs"]
+    return entry
+
+
+def _entry(path: Path, entries: dict[Any, Any], environment: str) -> dict[Any, Any]:
     # An entry serves every version of its environment, as in preset zoo.
     name = environment.rpartition(":")[2].lower()
     unversioned = {str(key).lower().rpartition("-v")[0]: key for key in entries}
     wanted = [*(key for key in entries if str(key).lower() == name), unversioned.get(name.rpartition("-v")[0] or name)]
-    atari = re.search(r"(^|:)ale(/|_py:)|(noframeskip|deterministic)-v\d", environment.lower())
-    # A factory that applies an entry's wrappers has another name than the entry.
+    atari = is_atari(environment)
+    # A factory may have another name than its entry.
     if environment.startswith("py:") and len(entries) == 1:
         wanted += entries
     for key in [*wanted, "atari" if atari else "default"]:
@@ -103,9 +121,7 @@ def _entry(path: Path, environment: str) -> dict[Any, Any]:
 
 def _named_algorithm(path: Path) -> str | None:
     """The algorithm named by the file's name, or by the args.yml that the zoo saves beside a config.yml."""
-    name = path.stem
-    with suppress(Error):
-        name = str(_read(path.with_name("args.yml")).get("algo", name)) if name == "config" else name
+    name = str(_saved_arguments(path).get("algo", path.stem))
     words = "_".join(["", *re.findall("[a-z0-9]+", name.lower()), ""])
     return next((one for one in (*_NOT_IN_PRL, *_VARIANTS, *ALGORITHMS) if f"_{one}_" in words), None)
 
@@ -131,26 +147,50 @@ def _algorithm(path: Path, entry: dict[Any, Any], asked: str | None) -> str:
     return _VARIANTS.get(name, name)
 
 
+def _settings(path: Path, own: dict[str, str]) -> tuple[str, dict[Any, Any]]:
+    """The environment, and the file's settings for it."""
+    entries = _read(path)
+    # The config.yml of a trained agent is one entry.
+    if "n_timesteps" in entries:
+        arguments = _saved_arguments(path)
+        environment = own.get("--env") or saved_environment(arguments)
+        entry = _saved_entry(entries, arguments)
+    else:
+        environment = own.get("--env", "Pendulum-v1")
+        entry = _entry(path, entries, environment)
+    # Before version 1.0 of Stable-Baselines3, this key gave train_freq in episodes, and was -1 otherwise.
+    episodes = entry.pop("n_episodes_rollout", None)
+    if episodes not in (None, -1):
+        entry["train_freq"] = [episodes, "episode"]
+    return environment, {key: _parsed(key, value) for key, value in entry.items()}
+
+
 def expanded(words: Sequence[str]) -> list[str]:
     """The command line with the file's options in place of --zoo FILE. Other options override them. Raises Error."""
-    return expansion(words)[0]
-
-
-def expansion(words: Sequence[str]) -> tuple[list[str], dict[str, str]]:
-    """The expanded words, and the environment variables that bring the file's warnings into the run's record."""
-    own = given(words)
-    path, words = Path(own["--zoo"]), without(words, "--zoo")
-    environment = own.get("--env", "Pendulum-v1")
-    atari = environment.upper().startswith("ALE/")
+    path = Path(given(words)["--zoo"])
+    if path.name == "args.yml":
+        path = path.with_name("config.yml")
     try:
-        entry = {key: _parsed(key, value) for key, value in _entry(path, environment).items()}
-        algorithm = _algorithm(path, entry, own.get("--algorithm"))
-        settings = {key: one for key, one in entry.items() if not atari or _ATARI.get(key) != one}
-        beside = {name[2:].replace("-", "_"): value for name, value in own.items()}
-        made, warnings = translated(algorithm, settings, beside)
+        return _expanded(path, without(words, "--zoo"))
     except Error as error:
         raise Error(f"--zoo {path}: {error}") from None
-    variables = announced([f"{path}: {warning}" for warning in warnings])
+
+
+def _expanded(path: Path, words: list[str]) -> list[str]:
+    own = given(words)
+    if own.get("--preset", "").lower() == "cleanrl":
+        raise Error("its keys are Stable-Baselines3's, and some mean another thing to CleanRL: omit --preset cleanrl")
+    environment, entry = _settings(path, own)
+    algorithm = _algorithm(path, entry, own.get("--algorithm"))
+    atari = environment.upper().startswith("ALE/")
+    arguments = environment_arguments(entry, environment)
+    if arguments and ":" not in environment and not atari:
+        environment = f"gym:{environment}"  # the built-in tasks take neither arguments nor wrappers
+    beside = {name[2:].replace("-", "_"): value for name, value in own.items()} | {"env": environment}
+    if arguments:
+        beside["env_arg"] = str(arguments)
+    settings = {key: value for key, value in entry.items() if key not in TASK_KEYS}
+    made = translated(algorithm, settings, beside, has_cnn=atari)
     for one in KEYWORDS:
         # A constant that overrides a schedule is constant.
         if one.schedule and name_of(f"--{one.same}") in own:
@@ -163,11 +203,13 @@ def expansion(words: Sequence[str]) -> tuple[list[str], dict[str, str]]:
     if "--rounds" in own:
         made.pop("steps", None)
     has_cnn = (atari or made.get("policy", "").startswith("Cnn")) and algorithm in ("ppo", "a2c", "dqn")
-    if has_cnn and "hidden" in made and "policy_hidden" not in made:
-        # With a CNN, net_arch describes the layers after the one that policy and value share.
-        made["policy_hidden"] = made["value_hidden"] = made.pop("hidden")
     made = {"algorithm": algorithm, "preset": "sb3-atari" if has_cnn else "sb3-defaults", "n_envs": "1"} | made
     if "--algorithm" not in own and "maskable" in (_named_algorithm(path) or ""):
         made["algorithm"] = "maskable-ppo"  # so that a missing mask is reported
     options = {f"--{name.replace('_', '-')}": text for name, text in made.items()}
-    return [*(word for pair in options.items() if pair[0] not in own for word in pair), *words], variables
+    added = [word for pair in options.items() if pair[0] not in own for word in pair]
+    overridden = environment_keys(words)
+    for key, text in arguments.items():
+        if key not in overridden:
+            added += ["--env-arg", f"{key}={text}"]
+    return [*added, "--env", environment, *without(words, "--env")]

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ctime>
 #include <set>
 
 #include "runner/cli/add_option.hpp"
@@ -19,25 +20,26 @@ struct LeftOutOption {
   const char* counterpart;
 };
 
-constexpr std::array kLeftOutOptions = {
-    LeftOutOption{"--cuda", "prl learns on a GPU only with --device cuda"},
-    LeftOutOption{"--torch-deterministic", "synchronous runs on the CPU always repeat"},
-    LeftOutOption{"--exp-name", "--record FILE and --tensorboard DIR name a run's files"},
-    LeftOutOption{"--track", "--tensorboard DIR logs a run"},
-    LeftOutOption{"--wandb-project-name", "--tensorboard DIR logs a run"},
-    LeftOutOption{"--wandb-entity", "--tensorboard DIR logs a run"},
-    LeftOutOption{"--capture-video", "prl records no videos"},
-    LeftOutOption{"--save-model", "--save-policy FILE saves the policy"},
-    LeftOutOption{"--upload-model", "prl uploads nothing"},
-    LeftOutOption{"--hf-entity", "prl uploads nothing"}};
+// None of these changes what is learned.
+constexpr std::array kLeftOutOptions = {LeftOutOption{"--cuda", "prl learns on a GPU only with --device cuda"},
+                                        LeftOutOption{"--track", "--tensorboard DIR logs a run"},
+                                        LeftOutOption{"--wandb-project-name", "--tensorboard DIR logs a run"},
+                                        LeftOutOption{"--wandb-entity", "--tensorboard DIR logs a run"},
+                                        LeftOutOption{"--capture-video", "prl records no videos"},
+                                        LeftOutOption{"--upload-model", "prl uploads nothing"},
+                                        LeftOutOption{"--hf-entity", "prl uploads nothing"}};
+
+bool is_on(const std::string& value) {
+  const std::set<std::string> off = {"false", "f", "no", "n", "off", "0"};
+  return !off.contains(plain_words(value));
+}
 
 void warn_of_left_out_options(const CleanRlOptions& options, RunConfiguration& c) {
-  const std::set<std::string> off = {"false", "f", "no", "n", "off", "0"};
   for (const auto& [name, counterpart] : kLeftOutOptions) {
     const auto found = options.left_out.find(name);
     if (found == options.left_out.end()) continue;
     const std::optional<std::string>& value = found->second;
-    if (!value || off.contains(plain_words(*value))) continue;
+    if (!value || !is_on(*value)) continue;
     c.warnings.push_back(fmt::format("CleanRL's {} is left out: {}", name, counterpart));
   }
 }
@@ -59,10 +61,9 @@ void set_number_of_minibatches(int count, const TrainOptions& options, RunConfig
           fmt::format("--num-minibatches is {}: give a whole number from 1 to the {} steps of a round", count,
                       c.steps_per_round));
   const int size = c.steps_per_round / count;
-  if (options.given.contains("--minibatch") || options.sb3.batch_size) {
+  if (options.given.contains("--minibatch") || (options.sb3.batch_size && c.preset != "cleanrl")) {
     if (ppo->minibatch == size) return;
-    c.warnings.push_back(fmt::format("--minibatch {} overrides --num-minibatches", ppo->minibatch));
-    return;
+    return note_override(options, "--minibatch", std::to_string(ppo->minibatch), "--num-minibatches", c.warnings);
   }
   ppo->minibatch = size;
   if (c.network.recurrent) return warn_of_undivided_rollouts(count, options, c);
@@ -73,40 +74,25 @@ void set_number_of_minibatches(int count, const TrainOptions& options, RunConfig
                   count, c.steps_per_round));
 }
 
-void warn_of_ppo_differences(const RulePreset& preset, const TrainOptions& options, RunConfiguration& c) {
-  const auto& ppo = std::get<PpoSetting>(c.rule);
-  const int their_minibatches = preset.steps_per_round / std::get<PpoSetting>(preset.setting).minibatch;
-  const bool resized = (options.sb3.n_envs || options.sb3.n_steps) && c.steps_per_round != preset.steps_per_round;
-  const bool divided =
-      options.given.contains("--minibatch") || options.sb3.batch_size || options.cleanrl.num_minibatches;
-  if (resized && !divided) {
-    c.warnings.push_back(
-        fmt::format("prl keeps minibatches of {0} samples when --num-envs or --num-steps change a round, whereas "
-                    "CleanRL keeps {1} minibatches: for CleanRL's updates give --num-minibatches {1}",
-                    ppo.minibatch, their_minibatches));
+void follow_cleanrl_ppo(const RulePreset& preset, const TrainOptions& options, RunConfiguration& c) {
+  const bool resized = options.sb3.n_envs || options.sb3.n_steps;
+  if (resized && !options.given.contains("--minibatch") && !options.cleanrl.num_minibatches) {
+    set_number_of_minibatches(preset.steps_per_round / std::get<PpoSetting>(preset.setting).minibatch, options, c);
   }
-  const int wanted = options.cleanrl.num_minibatches.value_or(their_minibatches);
-  const bool sized_by_batch = options.written.contains("--batch-size") && !options.given.contains("--minibatch");
-  if (sized_by_batch && ppo.minibatch != c.steps_per_round / wanted) {
-    c.warnings.push_back(
-        fmt::format("--batch-size {} is the size of a minibatch, as in Stable-Baselines3, whereas CleanRL's is the "
-                    "whole round: for CleanRL's updates give --num-minibatches {} instead",
-                    ppo.minibatch, wanted));
+  if (!options.steps || !options.written.contains("--total-timesteps") || options.written.contains("--steps")) return;
+  c.rounds = *options.steps / c.steps_per_round;
+  require(c.rounds > 0,
+          fmt::format("CleanRL rounds --total-timesteps down to whole rounds: give at least {}", c.steps_per_round));
+}
+
+// The parts of the name are those of CleanRL's runs.
+std::string name_of_saved_model(const std::map<std::string, std::string>& options) {
+  std::string name;
+  for (const char* option : {"--env", "--exp-name", "--seed"}) {
+    const auto found = options.find(option);
+    if (found != options.end()) name += found->second.substr(found->second.find_last_of(":/") + 1) + "__";
   }
-  const float weight = ppo.loss.value_coefficient;
-  if (options.written.contains("--vf-coef") && !options.written.contains("--value-coefficient") && weight > 0.0F) {
-    c.warnings.push_back(
-        fmt::format("--vf-coef {} weighs the whole squared error, as in Stable-Baselines3, whereas CleanRL halves that "
-                    "error: for CleanRL's loss give --value-coefficient {} instead",
-                    weight, weight / 2));
-  }
-  const long their_rounds = options.steps.value_or(c.steps()) / c.steps_per_round;
-  if (options.written.contains("--total-timesteps") && their_rounds > 0 && their_rounds < c.rounds) {
-    c.warnings.push_back(
-        fmt::format("prl rounds --total-timesteps up to {} rounds, whereas CleanRL rounds down: for CleanRL's updates "
-                    "give --rounds {} instead",
-                    c.rounds, their_rounds));
-  }
+  return fmt::format("{}{}.policy", name, std::time(nullptr));
 }
 
 void warn_of_dqn_differences(const TrainOptions& options, RunConfiguration& c) {
@@ -126,6 +112,11 @@ void add_cleanrl_options(CLI::App& command, CleanRlOptions& options) {
   command.option_defaults()->group("As in CleanRL (also --env-id, --num-envs, --clip-coef, --anneal-lr and others)");
   add_value(command, "--num-minibatches", options.num_minibatches, "N", "minibatches in each epoch (ppo)");
   add_value(command, "--train-frequency", options.train_frequency, "N", "steps of each environment per update (dqn)");
+  add_value(command, "--save-model", options.save_model, "true|false",
+            "--save-policy ENV__EXP-NAME__SEED__TIME.policy");
+  add_value(command, "--exp-name", options.exp_name, "NAME", "a part of the name of that file");
+  add_value(command, "--torch-deterministic", options.torch_deterministic, "VALUE",
+            "any, since synchronous runs on the CPU always repeat");
   command.option_defaults()->group("Of CleanRL, and left out with a warning unless they are false");
   for (const auto& [name, counterpart] : kLeftOutOptions) {
     add_value(command, name, options.left_out[name], "VALUE", counterpart);
@@ -150,6 +141,19 @@ std::vector<std::string> with_values_of_switches(std::vector<std::string> words)
   return words;
 }
 
+std::vector<std::string> implied_by_cleanrl_options(std::map<std::string, std::string> last,
+                                                    const std::set<std::string>& written) {
+  std::vector<std::string> words;
+  if (last.contains("--save-model") && is_on(last["--save-model"]) && !last.contains("--save-policy")) {
+    words.push_back("--save-policy=" + name_of_saved_model(last));
+  }
+  const bool is_dqn = plain_words(last["--preset"]) == "cleanrl" && plain_words(last["--algorithm"]) == "dqn";
+  const bool has_schedule = last.contains("--epsilon-steps") || last.contains("--exploration-fraction");
+  if (is_dqn && !has_schedule && written.contains("--total-timesteps"))
+    words.emplace_back("--exploration-fraction=0.5");
+  return words;
+}
+
 void translate_train_frequency(TrainOptions& options) {
   if (!options.cleanrl.train_frequency) return;
   const int steps = *options.cleanrl.train_frequency;
@@ -165,7 +169,7 @@ void apply_cleanrl_options(const RulePreset& preset, const TrainOptions& options
   warn_of_left_out_options(options.cleanrl, configuration);
   if (const auto& count = options.cleanrl.num_minibatches) set_number_of_minibatches(*count, options, configuration);
   if (preset.name != "cleanrl") return;
-  if (std::holds_alternative<PpoSetting>(preset.setting)) warn_of_ppo_differences(preset, options, configuration);
+  if (std::holds_alternative<PpoSetting>(preset.setting)) follow_cleanrl_ppo(preset, options, configuration);
   if (std::holds_alternative<DqnSetting>(preset.setting)) warn_of_dqn_differences(options, configuration);
 }
 

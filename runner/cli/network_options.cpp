@@ -39,10 +39,9 @@ void refuse_own_layers(const TrainOptions& options) {
 
 void leave_out_layers(const TrainOptions& options, RunConfiguration& c) {
   NetworkSpec& network = c.network;
-  if (network.sde || network.recurrent) {
-    c.warnings.push_back(fmt::format("--preset {} has {}, which is left out with --network", c.preset,
-                                     network.sde ? "state-dependent exploration" : "an LSTM"));
-  }
+  require(!(network.sde || network.recurrent) || !c.checkpoint.resume.empty(),
+          fmt::format("--preset {} has {}, which --network cannot have: give another --preset", c.preset,
+                      network.sde ? "state-dependent exploration" : "an LSTM"));
   // Under gSDE this is the deviation of each feature's weight, which is far smaller than that of an action.
   if (network.sde && !asks_for(options, "initial_log_std")) network.initial_log_std = 0.0F;
   network.hidden.clear();
@@ -76,12 +75,10 @@ std::vector<ColumnRange> limit_normalisation(const TrainOptions& options, const 
                       stored->source, fmt::join(raw_names, ", ")));
     }
   } else if (!has_real_values) {
+    require(!asked,
+            "a module gets integers, masks and images as they are: give --normalise-observations false and scale them "
+            "in the module, or declare a Box of floats");
     c.network.normalise_observations = false;
-    if (asked) {
-      c.warnings.emplace_back(
-          "--normalise-observations is left out, since a module gets integers, masks and images as they are: scale "
-          "them in the module, or declare a Box of floats");
-    }
   } else if (stored && !asked) {
     // Earlier releases turned a preset's normalisation off for the sake of one Discrete entry.
     c.network.normalise_observations = false;

@@ -42,6 +42,11 @@ std::vector<std::pair<std::string, std::string>> options_in(const Words& words) 
   return options;
 }
 
+std::map<std::string, std::string> last_values(const Words& words) {
+  const auto options = options_in(words);
+  return {options.rbegin(), options.rend()};
+}
+
 // --steps and --rounds are one setting, so either overrides the other of an earlier source.
 void append_source(Words& words, std::span<const std::string> later) {
   const auto is_length = [](const std::string& word) {
@@ -154,11 +159,12 @@ Words from_all_sources(const Words& arguments, const Words& options) {
   append_source(words, std::span(typed).subspan(1));
   if (!synonym.empty()) replace_synonym(words, synonym);
   read_resumed(typed, [&words](const Json& header) {
-    const auto given = options_in(words);
-    const Words resumed = resumed_options(header, {given.rbegin(), given.rend()});
+    const Words resumed = resumed_options(header, last_values(words));
     words.insert(words.begin() + 1, resumed.begin(), resumed.end());
   });
   if (words.front() == "train") drop_target_kl_of_none(words);
+  const Words implied = implied_by_cleanrl_options(last_values(words), written_names(arguments));
+  words.insert(words.begin() + 1, implied.begin(), implied.end());
   return with_empty_values(words);
 }
 

@@ -47,13 +47,6 @@ std::optional<std::string> taken_text(std::optional<Value>& option) {
   return value ? std::optional(fmt::format("{}", *value)) : std::nullopt;
 }
 
-// The end of the warning about a keyword that is left out.
-std::string way_on(const std::string& keyword) {
-  if (keyword == "verbose" || keyword == "stats_window_size") return "";
-  const char* const effect = keyword == "target_kl" ? ", so every round makes all its epochs" : "";
-  return fmt::format("{}: to keep it, {}", effect, kMeasureOwnTrainer);
-}
-
 class Translation {
  public:
   Translation(const RulePreset& preset, TrainOptions& options, std::vector<std::string>& warnings)
@@ -67,9 +60,11 @@ class Translation {
       const auto equal = [&text](const std::string& value) {
         return plain_words(*text) == value || (as_number(value) && as_number(value) == as_number(*text));
       };
-      if (!text || equal("none") || std::ranges::any_of(*keyword.only, equal)) continue;
-      warnings_.push_back(fmt::format("{} {:.60} cannot be expressed for {}, and is left out{}", keyword.name, *text,
-                                      options_.algorithm, way_on(keyword.name)));
+      if (!text || keyword.ignored || equal("none") || std::ranges::any_of(*keyword.only, equal)) continue;
+      const char* const instead = keyword.name == "target_kl" ? " and limit the updates with --epochs" : "";
+      throw UsageError(
+          fmt::format("{} {:.60} changes what is learned, and prl's {} has no such setting: omit it{}, or {}",
+                      option_name(keyword.name), *text, options_.algorithm, instead, kMeasureOwnTrainer));
     }
     for (const auto& [name, text] : sb3_.unsupported) refuse({option_name(name).c_str()});
   }
@@ -104,20 +99,29 @@ class Translation {
     if (!name.ends_with("Policy")) {
       throw UsageError(fmt::format("--policy '{}' is no class like MlpPolicy: give a file as --initial-policy", name));
     }
-    const bool has_nature_cnn = preset_.name.ends_with("atari") && !given<std::string>("hidden");
-    const bool same = preset_.network.image ? name == "CnnPolicy" && has_nature_cnn
-                                            : name == "MlpPolicy" || name == "MultiInputPolicy";
     if (name.ends_with("LstmPolicy")) {
       set("--policy", "recurrent", std::string("lstm"));
-      if (std::exchange(given<bool>("sde"), std::nullopt) == true) leave_out_sde();
+      require(given<bool>("sde") != true,
+              fmt::format("prl has no gSDE with an LSTM: give --use-sde false and a --log-std-init for actions, such "
+                          "as 0, or {}",
+                          kMeasureOwnTrainer));
       warnings_.push_back(fmt::format(
           "policy {}: prl's LSTM stands behind the hidden layers and is as wide as the last of them", name));
-    } else if (!same) {
-      warnings_.push_back(
-          fmt::format("policy {} cannot be expressed: the network is that of the preset and --hidden; give "
-                      "your own as --network, or {}",
-                      name, kMeasureOwnTrainer));
+      return;
     }
+    const char* const own = preset_.network.image ? "CnnPolicy" : "MlpPolicy";
+    require(name == own || name == "MultiInputPolicy" || !options_.base.module.name.empty(),
+            fmt::format("prl has no {} for the observations of {}: give --policy {}{}, or your own as --network", name,
+                        options_.base.environment, own,
+                        preset_.network.image ? ", or flatten them with --images none" : ""));
+    if (name != "CnnPolicy" || !options_.base.module.name.empty()) return;
+    const bool has_layers = given<std::string>("hidden").has_value();
+    require(has_layers || preset_.name.ends_with("atari"),
+            fmt::format("--preset {} has other layers than CnnPolicy: give --preset sb3-atari, or --hidden 512",
+                        preset_.name));
+    require(!has_layers || !options_.written.contains("--net-arch") || given<std::string>("policy_hidden"),
+            "--net-arch would replace the 512 units that a CnnPolicy keeps: give the layers behind them as "
+            "--policy-hidden and --value-hidden");
   }
 
   void library_defaults() {
@@ -154,6 +158,13 @@ class Translation {
 
   void batch() {
     if (!sb3_.batch_size) return;
+    if (preset_.name == "cleanrl" && !replays()) {
+      require(*sb3_.batch_size == round_steps(),
+              fmt::format("CleanRL's --batch-size is the whole round, which has {} steps: omit it, and give "
+                          "--num-minibatches or --minibatch",
+                          round_steps()));
+      return;
+    }
     const int size = *sb3_.batch_size;
     set("--batch-size", setting_of("batch_size", "minibatch"), size);
     if (replays() || size < 1 || size >= round_steps()) return;
@@ -188,6 +199,12 @@ class Translation {
         fmt::format("--target_entropy {} counts for all {} actions together, as in Stable-Baselines3, which is {:.3g} "
                     "for each; --target-entropy counts for each action",
                     *total, actions, *total / actions));
+  }
+
+  // CleanRL's coefficient multiplies half of the squared error.
+  void value_coefficient() {
+    if (!sb3_.vf_coef) return;
+    set("--vf-coef", "value_coefficient", preset_.name == "cleanrl" ? *sb3_.vf_coef / 2 : *sb3_.vf_coef);
   }
 
   void entropy() {
@@ -247,20 +264,6 @@ class Translation {
   template <typename Value>
   std::optional<Value>& given(const char* setting) {
     return std::get<std::optional<Value>>(options_.settings.try_emplace(setting, std::optional<Value>()).first->second);
-  }
-
-  // Under gSDE, log_std_init is the deviation of each feature's weight, which is far smaller than that of an action.
-  void leave_out_sde() {
-    std::optional<float>& log_std = given<float>("initial_log_std");
-    const bool was_kept = log_std && *log_std != preset_.network.initial_log_std &&
-                          log_std == stored_setting(options_.base.checkpoint, "initial_log_std");
-    warnings_.push_back(fmt::format("use_sde cannot be expressed with an LSTM, and is left out{}{}",
-                                    was_kept ? "" : " with its log_std_init", way_on("use_sde")));
-    if (was_kept) {
-      warnings_.push_back(kept_setting_warning("initial_log_std", *log_std));
-    } else {
-      log_std.reset();
-    }
   }
 
   // Stable-Baselines3 moves SAC's targets in a round's updates 0, n, 2n and so on. prl moves them in every update.
@@ -336,8 +339,8 @@ class Translation {
 
   template <typename Value>
   void set(const char* source, const std::string& own, std::optional<Value>& target, const Value& value) {
-    if (target && *target != value) warnings_.push_back(fmt::format("{} {} overrides {}", own, *target, source));
     if (!target) target = value;
+    if (*target != value) note_override(options_, own, fmt::format("{}", *target), source, warnings_);
   }
 
   template <typename Value>
@@ -358,6 +361,17 @@ class Translation {
 
 }  // namespace
 
+void note_override(const TrainOptions& options, const std::string& own, const std::string& value,
+                   std::string_view source, std::vector<std::string>& warnings) {
+  // A spawned actor does not know what was written, and its learner has checked the same options.
+  const bool is_stored = keeps_stored_settings(options.base.checkpoint) && !options.written.contains(own) &&
+                         options.base.spawn.place.empty();
+  // A run that is lengthened keeps its schedule of exploration.
+  require(!is_stored || source == "--exploration-fraction",
+          fmt::format("{0} differs from the checkpoint's {1} {2}: omit {0}, or give {1} {2}", source, own, value));
+  warnings.push_back(fmt::format("{} {} overrides {}", own, value, source));
+}
+
 void add_sb3_options(CLI::App& command, Sb3Options& options) {
   command.option_defaults()->group("As in Stable-Baselines3 (also --n-epochs, --clip-range, --net-arch and others)");
   add_value(command, "--zoo", options.zoo, "FILE", "hyperparameters from a file of RL Baselines3 Zoo, like ppo.yml");
@@ -366,6 +380,7 @@ void add_sb3_options(CLI::App& command, Sb3Options& options) {
   add_value(command, "--batch-size", options.batch_size, "N", "--minibatch, or for dqn and sac --batch");
   add_value(command, "--ent-coef", options.ent_coef, "X",
             "--entropy-coefficient; for sac the temperature, or auto, or auto_0.1");
+  add_value(command, "--vf-coef", options.vf_coef, "X", "--value-coefficient; twice that with --preset cleanrl");
   add_value(command, "--train-freq", options.train_freq, "N", "steps of each environment per round (dqn, sac)");
   add_value(command, "--gradient-steps", options.gradient_steps, "N", "updates per round; -1: one a step (dqn, sac)");
   add_value(command, "--target-update-interval", options.target_update_interval, "N",
@@ -380,12 +395,13 @@ void add_sb3_options(CLI::App& command, Sb3Options& options) {
   add_value(command, "--use-rms-prop", options.use_rms_prop, "true|false", "false means --optimiser adam (a2c)");
   std::vector<std::string> names;
   for (const CLI::Option* option : command.get_options()) names.push_back(option->get_name());
-  command.option_defaults()->group("Of Stable-Baselines3, and left out with a warning unless they have this value");
+  command.option_defaults()->group("Of Stable-Baselines3, and refused unless they have this value");
   for (const Sb3Keyword& keyword : sb3_keywords()) {
     const std::string name = option_name(keyword.name);
     if (!keyword.only || command.get_option_no_throw(known_spelling(name, names)) != nullptr) continue;
+    const std::string value = keyword.only->empty() ? "None" : keyword.only->front();
     add_value(command, name, options.unsupported[keyword.name], "VALUE",
-              keyword.only->empty() ? "None" : keyword.only->front());
+              keyword.ignored ? "any, since it does not change what is learned" : value);
   }
 }
 
@@ -398,6 +414,7 @@ void translate_sb3_options(const RulePreset& preset, TrainOptions& options, std:
   translation.library_defaults();
   translation.round();
   translation.batch();
+  translation.value_coefficient();
   translation.entropy();
   translation.target_entropy();
   settle_soft_target(preset, options, warnings);

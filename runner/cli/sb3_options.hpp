@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace CLI {  // NOLINT(readability-identifier-naming): the library's name
@@ -30,14 +31,19 @@ struct Sb3Options {
   std::optional<std::string> policy = {};
   std::optional<bool> use_rms_prop = {};
   std::optional<bool> ortho_init = {};
+  std::optional<float> vf_coef = {};
   std::map<std::string, std::optional<std::string>> unsupported = {};  // by keyword
 };
 
 void add_sb3_options(CLI::App& command, Sb3Options& options);
 
+// Warns that prl's option `own` overrides the library's option `source`. Throws UsageError if it was not the user who
+// gave `own`, but a resumed checkpoint.
+void note_override(const TrainOptions& options, const std::string& own, const std::string& value,
+                   std::string_view source, std::vector<std::string>& warnings);
+
 // Sets prl's own options from Stable-Baselines3's. An option that was given stays, with a warning if the two disagree.
-// What prl cannot do exactly gets a warning too. The preset's network must have the environment's sizes.
-// Throws UsageError.
+// The preset's network must have the environment's sizes. Throws UsageError, also for a value that prl cannot follow.
 void translate_sb3_options(const RulePreset& preset, TrainOptions& options, std::vector<std::string>& warnings);
 
 }  // namespace prl

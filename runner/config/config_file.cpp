@@ -15,7 +15,13 @@
 namespace prl {
 namespace {
 
-constexpr const char* kWanted = "a TOML file of option = value lines";
+toml::table read_config(const std::filesystem::path& path) {
+  if (path.extension() == ".yml" || path.extension() == ".yaml") {
+    throw UsageError(
+        fmt::format("{} is YAML, and --config reads TOML: give a file of RL Baselines3 Zoo as --zoo", path.string()));
+  }
+  return read_toml(path, "a TOML file of option = value lines");
+}
 
 // Option names as a file spells them, without those that a file cannot give.
 std::vector<std::string> as_settings(const std::vector<std::string>& options) {
@@ -54,7 +60,7 @@ std::vector<std::string> keyword_arguments(const toml::node& node, const std::st
 
 std::vector<std::string> options_from_toml(const std::filesystem::path& path, const std::vector<std::string>& known,
                                            const std::string& table) {
-  const toml::table file = read_toml(path, kWanted);
+  const toml::table file = read_config(path);
   const toml::table* settings = table.empty() ? &file : file[table].as_table();
   std::vector<std::string> options;
   if (settings == nullptr) return options;
@@ -82,7 +88,7 @@ std::vector<std::string> options_from_toml(const std::filesystem::path& path, co
 }
 
 std::string text_from_toml(const std::filesystem::path& path, const std::string& setting) {
-  for (const auto& [key, node] : read_toml(path, kWanted)) {
+  for (const auto& [key, node] : read_config(path)) {
     if (known_spelling(key.str(), {setting}) == setting) return node.value_or(std::string());
   }
   return "";
@@ -90,7 +96,7 @@ std::string text_from_toml(const std::filesystem::path& path, const std::string&
 
 std::vector<std::string> keys_of_toml(const std::filesystem::path& path) {
   std::vector<std::string> keys;
-  for (const auto& [key, node] : read_toml(path, kWanted)) keys.emplace_back(key.str());
+  for (const auto& [key, node] : read_config(path)) keys.emplace_back(key.str());
   return keys;
 }
 

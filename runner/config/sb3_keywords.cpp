@@ -18,6 +18,8 @@ Sb3Keyword keyword_from(const toml::table& row) {
   keyword.of = row["of"].value_or("ppo a2c trpo dqn sac");
   keyword.same = row["same"].value_or("");
   keyword.sets = row["sets"].value_or("");
+  keyword.ignored = row["ignored"].value_or(false);
+  if (keyword.ignored) keyword.only.emplace();  // prl has no such setting
   if (const toml::array* values = row["only"].as_array()) {
     auto& only = keyword.only.emplace();
     for (const toml::node& value : *values) only.emplace_back(value.value_or(""));

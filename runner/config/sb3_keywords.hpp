@@ -16,6 +16,7 @@ struct Sb3Keyword {
   std::string sets;
   std::optional<std::vector<std::string>> only;
   std::map<std::string, std::string> means;
+  bool ignored = false;
 };
 
 const std::vector<Sb3Keyword>& sb3_keywords();

@@ -21,6 +21,7 @@ from prl.env_host import caller, pickled
 from prl.env_host.errors import WRAP, ContractError
 from prl.env_host.vec_env import VecEnvAdapter, is_vec_env
 from prl.env_host.world import TURN_BASED, World
+from prl.env_host.wrappers import ENV_WRAPPER, FRAME_STACK, wrapped
 
 INDEX = "worker_index"
 # Other libraries' names for that number. Such a parameter gets it only if it has no default.
@@ -172,6 +173,8 @@ class Factory:
             own.setdefault("seed", 0)
         # Parsed for each environment, since one may change a list or a dictionary that it is given.
         keywords = own | keywords_of(self._arguments) | pickled.arguments()
+        env_wrapper = keywords.pop(ENV_WRAPPER, None)
+        frame_stack = keywords.pop(FRAME_STACK, None)
         try:
             environment = _knowing_callers_ids(lambda: self._construct(**keywords))
         except TypeError as error:
@@ -185,6 +188,7 @@ class Factory:
         # The make_env of CleanRL and of Stable-Baselines3 returns a function that makes the environment.
         if isinstance(environment, type) or (callable(environment) and not hasattr(environment, "step")):
             environment = _knowing_callers_ids(environment)
+        environment = wrapped(environment, env_wrapper, frame_stack)
         return VecEnvAdapter(environment) if is_vec_env(environment) else environment
 
     def single(self, environment: Any) -> Any:

@@ -10,6 +10,7 @@ from typing import Any
 
 from prl.env_host.loading import keywords_of
 from prl.env_host.pickled import SOURCE as PICKLED
+from prl.env_host.wrappers import ENV_WRAPPER, FRAME_STACK
 from prl.records import Record
 from prl.sb3_keywords import KEYWORDS
 from prl.sb3_keywords import keywords_of as sb3_keywords_of
@@ -77,11 +78,16 @@ def factory(configuration: Record, flatten: bool = False) -> tuple[list[str], st
     """Imports, and an expression that makes one environment."""
     kind, _, source = configuration["environment"].partition(":")
     imports, function = ([], "gymnasium.make") if kind == "gym" else _callable(source)
+    keywords = keywords_of(configuration["environment_arguments"])
+    wrappers = [keywords.pop(key, None) for key in (ENV_WRAPPER, FRAME_STACK)]
     arguments = [repr(source)] * (kind == "gym") + [
         f"{key}={_source(value)}" if _is_name(key) and "." not in key else f"**{{{key!r}: {_source(value)}}}"
-        for key, value in keywords_of(configuration["environment_arguments"]).items()
+        for key, value in keywords.items()
     ]
     made = f"{function}({', '.join(arguments)})"
+    if any(wrappers):
+        imports.append("from prl.env_host.wrappers import wrapped")
+        made = f"wrapped({made}, env_wrapper={wrappers[0]!r}, frame_stack={wrappers[1]!r})"
     if limit := configuration["max_episode_steps"]:
         made = f"gymnasium.wrappers.TimeLimit({made}, {limit})"
     if flatten:

@@ -45,11 +45,10 @@ def test_only_real_values_are_normalised_wherever_the_module_runs(prl, tmp_path)
     assert run(["export", "p.policy"], tmp_path).status == 2
 
 
-@pytest.mark.parametrize("option", ["", "--normalise-observations true"])
-def test_integers_alone_are_not_normalised_and_only_the_option_is_warned_of(prl, option):
-    record, errors = prl(f"train {SMALL} --rounds 2 {option}", "codes")
+def test_integers_alone_are_not_normalised_and_the_option_is_refused(prl):
+    record, _ = prl(f"train {SMALL} --rounds 2", "codes")
     assert record["module"]["normalised_entries"] == []
-    assert ("--normalise-observations" in errors) == bool(option)
+    prl(f"train {SMALL} --rounds 2 --normalise-observations true", "codes", status=2)
 
 
 @pytest.mark.parametrize(("sees", "entries"), [("counted", ["observation.codes", "observation.level"]), ("geared", [])])

@@ -6,7 +6,6 @@ from program import ROOT, expect_usage_error, read_json, run
 RELEASED = ROOT / "tests/released"
 SMALL = "--hidden 8 --progress none --steps 64"
 SAC = f"--algorithm sac {SMALL} --n_envs 1 --train_freq 8 --gradient_steps 8 --learning_starts 0 --batch_size 4"
-LSTM = f"--policy MlpLstmPolicy {SMALL} --n_envs 1 --n_steps 16 --batch_size 16"
 
 
 def record_of(folder, options):
@@ -35,33 +34,14 @@ def assert_goes_on_as_stored(folder, applied, command):
         (f"{SAC} --tau 0.01", "--target_update_interval 2"),
         (SAC, "--target_update_interval 2"),
         (f"{SAC} --tau 1", "--target_update_interval 1000"),
-        (f"{LSTM} --log_std_init -2", "--use_sde true"),
     ],
 )
 def test_an_option_that_was_left_out_stays_out(tmp_path, applied, left_out):
     assert_goes_on_as_stored(tmp_path, applied, f"{applied} {left_out}")
 
 
-@pytest.mark.parametrize(
-    ("algorithm", "environment", "left_out"),
-    [
-        ("sac", "Pendulum-v1", "train_freq: [1, episode]"),
-        ("sac", "MountainCarContinuous-v0", "train_freq: [1, episode]"),
-        ("a2c", "CartPole-v1", "policy_kwargs: 'dict(optimizer_class=th.optim.Adam)'"),
-        ("a2c", "CartPole-v1", "learning_rate: 0.0007, policy_kwargs: 'dict(optimizer_class=th.optim.SGD)'"),
-    ],
-)
-def test_a_keyword_of_the_zoo_that_was_left_out_stays_out(tmp_path, algorithm, environment, left_out):
-    (tmp_path / "applied.yml").write_text(f"{environment}: {{gamma: 0.9}}")
-    (tmp_path / "whole.yml").write_text(f"{environment}: {{gamma: 0.9, {left_out}}}")
-    options = f"--algorithm {algorithm} --env {environment} {SMALL}"
-    assert_goes_on_as_stored(tmp_path, f"{options} --zoo applied.yml", f"{options} --zoo whole.yml")
-
-
-@pytest.mark.parametrize(
-    "command", [f"{SAC} --tau 0.01 --target_update_interval 2", f"{LSTM} --log_std_init -2 --use_sde true"]
-)
-def test_a_run_of_today_resumes_without_that_warning(tmp_path, command):
+def test_a_run_of_today_resumes_without_that_warning(tmp_path):
+    command = f"{SAC} --tau 0.01 --target_update_interval 2"
     record_of(tmp_path, f"{command} --checkpoint c --stop-after 1")
     resumed = record_of(tmp_path, f"{command} --resume c")
     assert resumed["parameters_digest"] == record_of(tmp_path, command)["parameters_digest"]

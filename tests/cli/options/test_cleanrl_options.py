@@ -1,7 +1,6 @@
-"""CleanRL's options do what they do in its scripts, or a warning gives the options that do."""
+"""CleanRL's options do what they do in its scripts."""
 
 import json
-import re
 import subprocess
 
 import pytest
@@ -44,19 +43,6 @@ def record_of(folder, options):
     return read_json(folder / "r.json")
 
 
-def with_the_advice_followed(folder, options):
-    """The record of the run with the options that its warnings give, which itself must have no such warning."""
-    for warning in record_of(folder, options)["warnings"]:
-        if advice := re.search(r"give (--\S+ \S+)( instead)?$", warning):
-            if advice[2]:
-                replaced = re.search(r"--\S+", warning)[0]
-                options = re.sub(rf"{replaced} \S+", "", options)
-            options += " " + advice[1]
-    record = record_of(folder, options)
-    assert not any("whereas" in warning for warning in record["warnings"])
-    return record
-
-
 def seen_in_cleanrl(folder, script, options):
     observer = [PEERS / "cleanrl/bin/python", ROOT / "tests/support/cleanrl_observer.py"]
     output = subprocess.check_output([*observer, script, *options.split()], cwd=folder, text=True)
@@ -78,7 +64,7 @@ def seen_in_cleanrl(folder, script, options):
 )
 def test_ppo_makes_the_updates_of_cleanrl(tmp_path, script, options):
     theirs = seen_in_cleanrl(tmp_path, script, options)
-    record = with_the_advice_followed(tmp_path, options)
+    record = record_of(tmp_path, options)
     ours = record["configuration"]["hyperparameters"]
     assert {name: ours[name] for name in OF_PPO} == {name: theirs["arguments"][OF_PPO[name]] for name in OF_PPO}
     assert record["counts"]["updates"] == theirs["updates"]
@@ -92,7 +78,7 @@ def test_dqn_makes_the_updates_of_cleanrl(tmp_path):
         "--start-e 0.9 --end-e 0.2 --batch-size 16"
     )
     theirs = seen_in_cleanrl(tmp_path, "dqn.py", options)
-    record = with_the_advice_followed(tmp_path, f"--algorithm dqn {options}")
+    record = record_of(tmp_path, f"--algorithm dqn {options}")
     ours, arguments = record["configuration"]["hyperparameters"], theirs["arguments"]
     assert {name: ours[name] for name in OF_DQN} == {name: arguments[OF_DQN[name]] for name in OF_DQN}
     assert ours["epsilon_steps"] == arguments["exploration_fraction"] * arguments["total_timesteps"]
@@ -103,28 +89,32 @@ def test_dqn_makes_the_updates_of_cleanrl(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("options", "setting", "released", "advised"),
+    ("options", "setting", "value"),
     [
-        ("--num-envs 16 --rounds 1", "minibatch", 128, 512),
-        ("--num_steps 64 --rounds 1", "minibatch", 128, 64),
-        ("--vf-coef 0.5 --rounds 1", "value_coefficient", 0.5, 0.25),
-        ("--algorithm dqn --total-timesteps 2000", "epsilon_steps", 250_000, 1000),
+        ("--num-envs 16 --rounds 1", "minibatch", 512),
+        ("--num_steps 64 --rounds 1", "minibatch", 64),
+        ("--batch-size 512 --rounds 1", "minibatch", 128),
+        ("--vf-coef 0.5 --rounds 1", "value_coefficient", 0.25),
+        ("--algorithm dqn --total-timesteps 2000 --learning-starts 1900", "epsilon_steps", 1000),
     ],
 )
-def test_a_released_option_keeps_its_meaning_and_the_warning_gives_cleanrls(
-    tmp_path, options, setting, released, advised
-):
-    options = f"{CARTPOLE} {options}"
-    assert record_of(tmp_path, options)["configuration"]["hyperparameters"][setting] == released
-    assert with_the_advice_followed(tmp_path, options)["configuration"]["hyperparameters"][setting] == advised
+def test_an_option_has_cleanrls_meaning(tmp_path, options, setting, value):
+    record = record_of(tmp_path, f"{CARTPOLE} {options}")
+    assert record["configuration"]["hyperparameters"][setting] == value
+    assert record["warnings"] == []
 
 
-def test_a_config_file_has_the_same_names_and_warnings(tmp_path):
+def test_total_timesteps_are_rounded_down(tmp_path):
+    counts = record_of(tmp_path, f"{CARTPOLE} --num-envs 16 --total-timesteps 4000")["counts"]
+    assert (counts["rounds"], counts["updates"]) == (1, 16)
+
+
+def test_a_config_file_has_the_same_names_and_meanings(tmp_path):
     (tmp_path / "run.toml").write_text("env_id = 'CartPole-v1'\nvf_coef = 0.5\nanneal_lr = false\nnum_minibatches = 2")
     record = record_of(tmp_path, "--config run.toml --rounds 1")
     ours = record["configuration"]["hyperparameters"]
     assert (ours["anneal_learning_rate"], ours["minibatch"]) == (False, 256)
-    assert any("--value-coefficient 0.25" in warning for warning in record["warnings"])
+    assert ours["value_coefficient"] == 0.25
 
 
 def test_prls_own_options_get_no_warning(tmp_path):
@@ -132,16 +122,16 @@ def test_prls_own_options_get_no_warning(tmp_path):
     assert record_of(tmp_path, options)["warnings"] == []
 
 
-def test_switches_stand_alone_and_those_that_are_left_out_say_so(tmp_path):
+def test_switches_stand_alone_and_save_model_writes_the_policy(tmp_path):
     record = record_of(tmp_path, f"{CARTPOLE} --rounds 1 --no-anneal-lr --no_norm_adv --cuda False --save-model")
     ours = record["configuration"]["hyperparameters"]
     assert not ours["anneal_learning_rate"] and not ours["normalise_advantages"]
-    (warning,) = record["warnings"]
-    assert "--save-policy" in warning
+    (policy,) = tmp_path.glob("CartPole-v1__*.policy")
+    assert run(["evaluate", policy.name, "--episodes", "1"], tmp_path).status == 0
 
 
 def test_a_resumed_run_takes_its_first_command_again(tmp_path):
-    options = f"{CARTPOLE} --num-envs 2 --num-minibatches 2 --rounds 2"
+    options = f"{CARTPOLE} --num-envs 2 --num-minibatches 2 --vf-coef 0.3 --rounds 2"
     record_of(tmp_path, f"{options} --stop-after 1 --checkpoint kept")
     resumed = record_of(tmp_path, f"{options} --resume kept")
     assert resumed["warnings"] == []
@@ -152,6 +142,8 @@ def test_a_resumed_run_takes_its_first_command_again(tmp_path):
     "options",
     [
         "--num-minibatches 0",
+        "--batch-size 64",
+        "--total-timesteps 511",
         "--num-minibatches 513",
         "--num-minibatches 4 --algorithm dqn",
         "--train-frequency 4",
@@ -166,12 +158,6 @@ def test_a_bad_value_is_refused_by_its_name(tmp_path, options):
 
 def test_python_knows_the_spellings():
     assert [name_of(word) for word in ("--env-id", "--clip-coef=0.1")] == ["--env", "--clip"]
-
-
-def test_a_batch_size_warns_that_cleanrls_is_the_whole_round(tmp_path):
-    options = f"{CARTPOLE} --num-envs 16 --batch-size 2048 --rounds 1"
-    assert record_of(tmp_path, options)["counts"]["updates"] == 4
-    assert with_the_advice_followed(tmp_path, options)["counts"]["updates"] == 16
 
 
 def test_an_lstm_warns_of_more_minibatches_than_rollouts(tmp_path):

@@ -4,9 +4,7 @@ import re
 
 import pytest
 from drawn_options import table_of_options
-from program import PRL, expect_usage_error, read_json, run, small, train
-
-import prl
+from program import expect_usage_error, run, small, train
 
 
 @pytest.mark.parametrize("command", ["train", "train --algorithm sarsa", "tune", "evaluate", "list"])
@@ -35,19 +33,6 @@ def test_both_spellings_of_the_target_entropy_say_what_they_mean(tmp_path, optio
     record = train(tmp_path, f"--algorithm sac --env Hopper-v5 --rounds 1 {option} -2")
     assert f"{record['configuration']['hyperparameters']['target_entropy']:.3g}" == of_each
     assert any("entropy" in warning and of_each in warning for warning in record["warnings"])
-
-
-def test_a_keyword_that_python_leaves_out_is_in_the_record(monkeypatch, capsys):
-    monkeypatch.setenv("PRL_PROGRAM", str(PRL))
-    record = prl.train(policy="MlpPolicy", n_steps=64, rounds=1, policy_kwargs={"dropout": 0.5})
-    assert str(record["warnings"]).count("dropout") == capsys.readouterr().err.count("dropout") == 1
-
-
-def test_a_key_of_a_zoo_file_that_is_left_out_is_in_the_record(tmp_path):
-    (tmp_path / "ppo.yml").write_text("Pendulum-v1: {n_timesteps: 64, n_steps: 64, frame_stack: 2}")
-    outcome = run(["train", "--zoo", "ppo.yml", "--record", "r.json"], tmp_path)
-    warnings = read_json(tmp_path / "r.json")["warnings"]
-    assert str(warnings).count("frame_stack") == outcome.errors.count("frame_stack") == 1
 
 
 @pytest.mark.parametrize("command", [[], ["train"], ["profile"], ["reproduce"]])

@@ -3,11 +3,10 @@
 import checkpoint_file
 import numpy as np
 import pytest
-from program import read_json, run, train
+from program import read_json, run
 from test_sb3_differential import model_of, program, record_of, sb3, torch, updates_in  # noqa: F401
 
 import prl
-from prl.sb3_keywords import translated
 from prl.zoo import expanded
 
 
@@ -67,32 +66,23 @@ def test_episodes_of_a_fixed_length_give_the_librarys_updates(tmp_path):
     ("keywords", "way_on"),
     [
         ({"algorithm": "dqn", "train_freq": (1, "episode")}, {"train_freq": 20}),
-        ({"algorithm": "dqn", "train_freq": (1, "episode"), "gradient_steps": 8}, {"gradient_steps": -1}),
-        ({"learning_rate": 0.1, "policy_kwargs": {"optimizer_class": torch.optim.SGD}}, {"learning_rate": None}),
+        (
+            {"policy_kwargs": {"optimizer_class": torch.optim.SGD}},
+            {"policy_kwargs": {"optimizer_class": torch.optim.Adam}},
+        ),
+        ({"learning_rate": lambda left: left**2}, {"learning_rate": 0.1}),
+        ({"target_kl": 0.03}, {"target_kl": None}),
+        ({"env": "Pendulum-v1", "policy": "MlpLstmPolicy", "use_sde": True}, {"use_sde": False}),
     ],
 )
-def test_a_pair_that_cannot_be_converted_is_refused(keywords, way_on):
+def test_a_keyword_that_cannot_be_converted_is_refused(keywords, way_on):
     small = {"env": "CartPole-v1", "rounds": 1, "hidden": "4", "policy": "MlpPolicy"}
     with pytest.raises(prl.Error, match="--command"):
-        prl.train(**small, **keywords)
-    assert prl.train(**small, **keywords | way_on)["counts"]["rounds"] == 1
-
-
-@pytest.mark.parametrize("epochs", ["--n_epochs 20", "--update-epochs 16"])
-def test_target_kl_is_left_out_beside_any_number_of_epochs(tmp_path, epochs):
-    record = train(tmp_path, "--env CartPole-v1 --target_kl 0.03 --rounds 1", epochs)
-    assert record["configuration"]["hyperparameters"]["epochs"] == int(epochs.split()[1])
-    assert any("target_kl" in warning for warning in record["warnings"])
-
-
-def test_the_deviation_of_gsde_is_left_out_with_it():
-    record = prl.train(algorithm="recurrent-ppo", use_sde=True, log_std_init=-3, rounds=1)
-    assert record["configuration"]["hyperparameters"]["initial_log_std"] == 0
+        prl.train(**small | keywords)
+    assert prl.train(**small | keywords | way_on)["counts"]["rounds"] == 1
 
 
 def test_the_remedies_for_a_zoo_entry_can_be_given_beside_its_file(tmp_path):
-    warnings = translated("ppo", {"frame_stack": 4, "policy_kwargs": {"activation_fn": torch.nn.ELU}})[1]
-    assert "--env py:" in warnings[0] and "--network" in warnings[1]
-    (tmp_path / "dqn.yml").write_text("CartPole-v1: {train_freq: [1, episode], policy_kwargs: {net_arch: [8]}}")
+    (tmp_path / "dqn.yml").write_text("CartPole-v1: {train_freq: [1, episode], policy_kwargs: {activation_fn: ELU}}")
     words = expanded(f"--zoo {tmp_path}/dqn.yml --env py:a.py:make --network py:a.py:Net --train-freq 9".split())
-    assert "--hidden" not in words
+    assert "--activation" not in words

@@ -3,6 +3,7 @@
 PRL_DRAWS=50 tries more of them.
 """
 
+import contextlib
 import inspect
 import math
 import os
@@ -57,9 +58,6 @@ VALUES = {
     "cg_damping": [0.5],
     "line_search_max_iter": [3],
     "line_search_shrinking_factor": [0.5],
-    "target_kl": [100.0],
-    "clip_range_vf": [0.5],
-    "rms_prop_eps": [1e-3],
 }
 # The model's attribute for each of prl's settings that is a plain number or switch there.
 ATTRIBUTES = {
@@ -93,6 +91,8 @@ def drawn(algorithm, seed):
     own = {name: VALUES[name] for name in keywords_in(MODELS[algorithm]) if name in VALUES}
     if algorithm in ("dqn", "sac"):
         own |= {"n_steps": [1, 3]} | ({"ent_coef": [0.25, "auto", "auto_0.5"]} if algorithm == "sac" else {})
+    own |= {"n_steps": [1]} if algorithm == "sac" else {}
+    own |= {"normalize_advantage": [False]} if algorithm == "a2c" else {}
     own |= {"target_kl": [0.02]} if algorithm == "trpo" else {}
     small = ("n_steps", "n_epochs", "batch_size", "learning_starts")
     keywords = {name: draw.choice(values) for name, values in own.items() if name in small or draw.random() < 0.6}
@@ -185,15 +185,11 @@ def test_the_defaults_are_the_librarys(algorithm):
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("PRL_DRAWS", "3"))))
 @pytest.mark.parametrize("algorithm", MODELS)
-def test_a_keyword_is_carried_over_or_named(capsys, algorithm, seed):
+def test_a_keyword_is_carried_over(capsys, algorithm, seed):
     keywords, environments, steps = drawn(algorithm, seed)
     model, record = model_of(algorithm, keywords, environments), record_of(algorithm, keywords, environments, steps)
     warned = capsys.readouterr().err
     expect_same_settings(model, record["configuration"], steps, warned)
-    known = keywords_of(algorithm.rpartition("-")[2])
-    for name, value in keywords.items():
-        if name in known and known[name].only is not None:
-            assert (name in warned) == (value != keywords_in(MODELS[algorithm])[name]), name
     theirs, counts = updates_in(model, steps), record["counts"]
     assert counts["environment_steps"] == model.num_timesteps
     if algorithm in ("dqn", "sac"):
@@ -213,14 +209,14 @@ def test_a_keyword_is_carried_over_or_named(capsys, algorithm, seed):
 
 
 @pytest.mark.parametrize("algorithm", MODELS)
-def test_the_table_has_every_keyword_and_its_default_is_no_warning(algorithm):
+def test_the_table_has_every_keyword_and_its_default_passes(algorithm):
     model, name = MODELS[algorithm], algorithm.rpartition("-")[2]
     defaults = keywords_in(model)
     assert defaults.keys() - {"env", "policy_kwargs"} <= keywords_of(name).keys()
-    assert translated(name, {key: value for key, value in defaults.items() if key not in ("policy", "env")})[1] == []
+    translated(name, {key: value for key, value in defaults.items() if key not in ("policy", "env")})
     for key in keywords_in(next(iter(model.policy_aliases.values()))).keys() | {"misspelt"}:
-        options, warnings = translated(name, {"policy_kwargs": {key: 7}})
-        assert options or key in warnings[0]
+        with contextlib.suppress(prl.Error):
+            assert translated(name, {"policy_kwargs": {key: 7}}), f"{key} is neither translated nor refused"
 
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("PRL_DRAWS", "3"))))

@@ -58,7 +58,7 @@ def test_an_option_means_what_it_does_there(tmp_path, theirs, ours):
         (f"{SAC} --env HalfCheetah-v5 --target_entropy -3", "target_entropy", -0.5),
         (f"{SAC} --env HalfCheetah-v5 --target-entropy -3", "target_entropy", -3),
         (f"{SAC} --target_update_interval 1 --sde_sample_freq -1", "sde_interval", 0),
-        ("--algorithm RecurrentPPO --use_sde true", "minibatch", 128),
+        ("--algorithm RecurrentPPO", "minibatch", 128),
     ],
 )
 def test_a_setting_comes_to_its_value(tmp_path, options, setting, value):
@@ -81,20 +81,28 @@ def test_an_annealed_rate_is_halved_in_the_second_of_two_rounds(tmp_path, option
     )
 
 
-def test_a_keyword_without_a_setting_is_named_unless_it_has_the_value_that_prl_has(tmp_path):
-    (tmp_path / "c.toml").write_text("stats_window_size = 7\nverbose = 0")
-    warnings = profile(tmp_path, "--config c.toml --clip_range_vf 0.5 --target_kl 0.1 --use_expln False")["warnings"]
-    assert sorted(warning.split()[0] for warning in warnings) == ["clip_range_vf", "stats_window_size", "target_kl"]
+def test_a_keyword_without_a_setting_passes_only_if_it_changes_nothing_that_is_learned(tmp_path):
+    (tmp_path / "c.toml").write_text("stats_window_size = 7\nverbose = 1")
+    assert settings(tmp_path, "--config c.toml --clip_range_vf None --use_expln False") == settings(tmp_path, "")
+    (tmp_path / "c.toml").write_text("clip_obs = 5")
+    expect_usage_error(run(["train", "--config", "c.toml"], tmp_path), "--clip-obs")
+    expect_usage_error(run(["train", "--target_kl", "1e-6"], tmp_path), "--target-kl")
     expect_usage_error(run(["train", "--n_critics", "3"], tmp_path), "--n-critics")
 
 
-def test_python_takes_their_values(monkeypatch, capsys):
+def test_a_keyword_that_differs_from_a_resumed_checkpoint_is_refused(tmp_path):
+    digest(tmp_path, "--vf_coef 0.5 --checkpoint c")
+    expect_usage_error(run(["train", "--resume", "c", "--vf_coef", "0.25"], tmp_path), "--vf-coef")
+
+
+def test_python_takes_their_values(monkeypatch):
     monkeypatch.setenv("PRL_PROGRAM", str(PRL))
-    theirs = {"policy_kwargs": {"net_arch": [16], "dropout": 0.5}, "learning_rate": lambda left: 0.5 * left}
+    theirs = {"policy_kwargs": {"net_arch": [16]}, "learning_rate": lambda left: 0.5 * left}
     found = prl.train(policy="MlpPolicy", total_timesteps=1e2, n_steps=50, batch_size=50, **theirs)["configuration"]
     own = found["hyperparameters"]
     assert (found["steps"], own["hidden"], own["learning_rate"], own["anneal_learning_rate"]) == (100, [16], 0.5, True)
-    assert "dropout" in capsys.readouterr().err
+    with pytest.raises(Error, match="dropout"):
+        prl.train(policy_kwargs={"dropout": 0.5})
 
 
 def test_the_program_and_the_package_know_the_same_names(tmp_path):
@@ -121,8 +129,8 @@ CartPole-v0:
   <<: *base
   n_epochs: 3
   normalize: "{'norm_reward': False}"
-  frame_stack: 4
-  policy_kwargs: "dict(net_arch=dict(pi=[8, 8], vf=[8, 8]), activation_fn=nn.ReLU, trap=open('ran', 'w'))"
+  monitor_kwargs: "dict(trap=open('ran', 'w'))"
+  policy_kwargs: "dict(net_arch=dict(pi=[8, 8], vf=[8, 8]), activation_fn=nn.ReLU)"
 """
 
 
@@ -133,7 +141,6 @@ def test_a_zoo_file_is_read_without_running_it_and_other_options_override_it(tmp
     own += " --anneal-learning-rate true --normalise-observations true --hidden 8,8 --activation relu"
     outcome = run(["train", *CARTPOLE.split(), "--zoo", "ppo.yml", "--record", "r.json"], tmp_path)
     assert outcome.status == 0 and not (tmp_path / "ran").exists()
-    assert "frame_stack" in outcome.errors and "trap" in outcome.errors
     assert {**read_json(tmp_path / "r.json")["configuration"], "preset": ""} == settings(tmp_path, f"{own} --epochs 3")
     assert settings(tmp_path, "--zoo=ppo.yml --config c.toml") == settings(tmp_path, f"{own} --epochs 5")
 
@@ -150,6 +157,11 @@ def zoo_options(path, content, *words):
         ("my-dqn.yaml", "{}", {"--algorithm": "dqn"}),
         ("mine.yml", "{n_epochs: 2}", {"--algorithm": "ppo"}),
         ("ppo_lstm.yml", "{policy: MlpPolicy}", {"--algorithm": "ppo", "--policy": "MlpLstmPolicy"}),
+        (
+            "ppo_lstm.yml",
+            "{policy_kwargs: {lstm_hidden_size: 32, net_arch: [8]}}",
+            {"--hidden": "32", "--policy-hidden": "8", "--value-hidden": "8"},
+        ),
         ("sac.yml", "{target_entropy: -2}", {"--total-target-entropy": "-2"}),
         ("ppo.yml", "{policy_kwargs: 'dict(net_arch=[dict(pi=[9, 8], vf=[9, 8])])'}", {"--hidden": "9,8"}),
     ],
@@ -176,7 +188,7 @@ def test_a_constant_overrides_a_schedule_and_games_get_the_atari_entry(tmp_path)
 
 
 def test_the_files_that_the_zoo_saves_with_an_agent_are_read(tmp_path):
-    (tmp_path / "args.yml").write_text(yaml.dump(OrderedDict(algo="sac")))
+    (tmp_path / "args.yml").write_text(yaml.dump(OrderedDict(algo="sac", env="Pendulum-v1")))
     found = zoo_options(tmp_path / "config.yml", yaml.dump(OrderedDict(n_timesteps=5e3, train_freq=(8, "step"))))
     assert (found["--algorithm"], found["--steps"], found["--train-freq"]) == ("sac", "5000", "8")
 
@@ -194,6 +206,12 @@ def test_the_files_that_the_zoo_saves_with_an_agent_are_read(tmp_path):
         ("--zoo f", "Other-v1: {gamma: 0.9}", "Pendulum-v1"),
         ("--zoo f", "default: !!python/object/apply:os.system ['touch ran']", "YAML"),
         ("--zoo f", "default: {policy_kwargs: 'dict('}", "policy_kwargs"),
+        ("--zoo f", "default: {policy_kwargs: \"dict(trap=open('ran', 'w'))\"}", "trap"),
+        ("--zoo f", "default: {callback: my.Curriculum}", "callback"),
+        ("--zoo f", "default: {normalize: {gamma: 0.5}}", "gamma"),
+        ("--zoo f", "n_timesteps: 100", "--env"),
+        ("--policy CnnPolicy", "", "MlpPolicy"),
+        ("--config config.yml", "", "--zoo"),
         ("--config f", "zoo = 'ppo.yml'", "command line"),
     ],
 )
