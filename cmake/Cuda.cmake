@@ -5,7 +5,7 @@ include(${CMAKE_CURRENT_LIST_DIR}/CudaChoices.cmake)
 set(PRL_CUDA AUTO CACHE STRING "GPU kernels: AUTO (where there is a device and nvcc works), ON, or OFF")
 set_property(CACHE PRL_CUDA PROPERTY STRINGS AUTO ON OFF)
 set(PRL_CUDA_ARCHITECTURES "" CACHE STRING
-    "Compute capabilities to build kernels for, e.g. 80;90; all: 75, 80, 90 and the newest that nvcc knows; empty: those of this \
+    "Compute capabilities to build kernels for, e.g. 80;90; all: 75 and each later generation that nvcc knows; empty: those of this \
 machine's GPUs, or without one a form of 75 that the driver compiles for the device it finds")
 
 # prl_probe_kernels(FAULT): why a kernel in C++20 does not compile, or does not link with the C++ compiler's objects.

@@ -44,7 +44,8 @@ def chosen_code(folder, known, devices, *options):
         (NVCC_12, ["6.1", "8.6"], "", "86"),
         (NVCC_12, ["[N/A]"], "", "75-virtual"),
         (NVCC_12, ["8.6"], "80;90", "80;90-real"),
-        (NVCC_13, [], "all", "75;80-real;90-real;120-real"),
+        (NVCC_12, [], "all", "75;80-real;90-real"),
+        ((*NVCC_13, 103, 110, 121), [], "all", "75;80-real;90-real;100-real;110-real;120-real"),
     ],
 )
 def test_the_code_fits_the_devices_and_the_toolkit(tmp_path, known, devices, option, code):
