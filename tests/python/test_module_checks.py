@@ -11,6 +11,7 @@ from gymnasium import spaces
 
 from prl.env_host.errors import ContractError
 from prl.env_host.network import hosting
+from prl.env_host.network.gpu import allow_recurrent_gradients
 from prl.env_host.network.inputs import Inputs
 from prl.env_host.network.probe import Probe
 
@@ -127,3 +128,13 @@ def test_the_probe_says_whether_eval_matters():
 def test_a_damaged_probe_is_named():
     with pytest.raises(ContractError, match="damaged"):
         probe_of("tanh").differs_from({"version": 1, "cases": [{"observations": 0, "outputs": "one"}]})
+
+
+@pytest.mark.parametrize("kind", [torch.nn.GRU, torch.nn.LSTM, torch.nn.RNN])
+def test_for_a_gpu_recurrent_layers_leave_evaluation_mode_and_keep_their_outputs(kind):
+    module = torch.nn.Sequential(torch.nn.BatchNorm1d(3), torch.nn.Dropout(), kind(2, 4, 2, dropout=0.5)).eval()
+    frames = torch.randn(5, 3, 2)
+    expected = module(frames)[0]
+    allow_recurrent_gradients(module)
+    assert [layer.training for layer in module] == [False, False, True]
+    assert module(frames)[0].equal(expected)

@@ -7,6 +7,14 @@ import torch
 from prl.env_host.errors import ContractError
 
 
+def allow_recurrent_gradients(module: torch.nn.Module) -> None:
+    """cuDNN's recurrent layers have no gradient in evaluation mode. Training mode without dropout computes the same."""
+    for layer in module.modules():
+        if isinstance(layer, torch.nn.RNNBase) and not layer.training:
+            layer.dropout = 0.0
+            layer.training = True  # train() would also reach the layers that a subclass holds
+
+
 def prepare_gpu() -> None:
     """Raises ContractError without a GPU. It sets the arithmetic that the run's record states."""
     if not torch.cuda.is_available():

@@ -14,7 +14,7 @@ import torch
 
 from prl.env_host.errors import ContractError
 from prl.env_host.network.building import make_module, seeded
-from prl.env_host.network.gpu import prepare_gpu
+from prl.env_host.network.gpu import allow_recurrent_gradients, prepare_gpu
 from prl.env_host.network.gradient_flow import listed, unreached_parameters, warnings_of_unreached
 from prl.env_host.network.idle_state import warnings_of_idle_state
 from prl.env_host.network.inputs import Inputs
@@ -57,6 +57,7 @@ class _Instance:
         torch.set_num_threads(request["threads"])  # the user's file may have set another number
         if device.type == "cuda":
             prepare_gpu()
+            allow_recurrent_gradients(self.module)
         self.module.to(device)
         report_progress()
         self.trials = Trials(self.module, request, self.inputs, seed_of_rows)
