@@ -57,8 +57,14 @@ struct LearnerPlan {
   bool own_statistics = false;
   // Whether all rollouts are known to come from the learner's present parameters, so that there is no lag to correct.
   bool on_policy = false;
-  // Where asynchronous learners share their normalisation statistics, which needs `own_statistics`. It must outlive them.
+  // Where data-parallel learners share their normalisation statistics, which needs `own_statistics`. It must outlive them.
   StatisticsPool* statistics_pool = nullptr;
+  // How many learners share out the plan's rounds as they go (Learner::pass_to_round).
+  int asynchronous_learners = 1;
+
+  // The run's steps for each asynchronous learner before the plan's round `round`, however many a learner took itself.
+  // They advance once all learners could have had a round, as they do with synchronous learners.
+  long steps_per_learner_before(long round) const { return round / asynchronous_learners * environments * steps; }
 
   // Of the environments that `shard` owns, where shards divide environments.
   int first_environment(int shard) const {

@@ -147,6 +147,11 @@ void DqnLearner::ingest(const SegmentView& segment) {
   const bool sees_all = plan_.shards.count == plan_.shards.total;
   steps_before_ = steps_taken_;
   steps_taken_ += static_cast<long>(sees_all ? segment.count() : plan_.environments) * plan_.steps;
+  long counted_steps = steps_taken_;
+  if (plan_.asynchronous_learners > 1) {
+    counted_steps = plan_.steps_per_learner_before(round_ + plan_.asynchronous_learners);
+  }
+  learning_started_ = counted_steps >= setting_.learning_starts;
 }
 
 void DqnLearner::lose_steps(int first, int count) {
@@ -229,7 +234,7 @@ void DqnLearner::compute_errors(int local_shard, const Batch& batch) {
 }
 
 int DqnLearner::updates_due() const {
-  if (steps_taken_ < setting_.learning_starts || joint_[kReadyShards] < plan_.shards.total) return 0;
+  if (!learning_started_ || joint_[kReadyShards] < plan_.shards.total) return 0;
   return static_cast<int>(steps_taken_ / setting_.train_every - steps_before_ / setting_.train_every);
 }
 

@@ -13,7 +13,7 @@
 // et al., "Distributed prioritized experience replay" (ICLR 2018), algorithm 2. Deviations: Adam in place of RMSProp; with
 // a replay of the newest transitions there is no random sampling.
 //
-// Updates follow the steps taken: one every `train_every` environment steps once `learning_starts` steps are taken, and
+// Updates follow the steps taken: one every `train_every` environment steps once the run has taken `learning_starts`, and
 // none in rounds in which a replay still holds less than its part of a batch. First priorities by the actor
 // are Ape-X's (algorithm 1, line 9): the error of n steps by the action values that the actor computed to act, its own
 // parameters in place of the target network's, so they cost no further pass through a network. Those by error take the
@@ -121,6 +121,7 @@ class DqnLearner : public Learner {
   ReplayCounts counts_;
   long steps_before_ = 0;  // the last segment
   long steps_taken_ = 0;
+  bool learning_started_ = false;
   long round_ = 0;
 };
 

@@ -64,13 +64,14 @@ void SacLearner::ingest(const SegmentView& segment) {
     take_steps(segment, *shard);
     for (Part& part : shard->parts) part.sums = {};
   }
-  const auto updates_so_far = [this] {
-    const long learning_steps = std::max(0L, steps_taken_ - setting_.learning_starts);
+  const auto updates_so_far = [this](long steps) {
+    const long learning_steps = std::max(0L, steps - setting_.learning_starts);
     return static_cast<long>(static_cast<double>(learning_steps) * static_cast<double>(setting_.updates_per_step));
   };
-  const long before = updates_so_far();
-  steps_taken_ += static_cast<long>(plan_.environments) * plan_.steps;
-  updates_due_ = static_cast<int>(updates_so_far() - before);
+  const long steps_before = plan_.asynchronous_learners > 1 ? plan_.steps_per_learner_before(round_) : steps_taken_;
+  const long new_steps = static_cast<long>(plan_.environments) * plan_.steps;
+  steps_taken_ += new_steps;
+  updates_due_ = static_cast<int>(updates_so_far(steps_before + new_steps) - updates_so_far(steps_before));
 }
 
 void SacLearner::take_steps(const SegmentView& segment, Shard& shard) {

@@ -45,6 +45,7 @@ class AsynchronousLearner {
                      const SharedParameters* shared = nullptr, std::unique_ptr<StatisticsPool> pool = nullptr) {
     statistics_pool_ = std::move(pool);
     LearnerPlan plan = plan_of_segments(c, index_, restarts);
+    plan.asynchronous_learners = c.workers;
     plan.statistics_pool = statistics_pool_.get();
     if (statistics_pool_ != nullptr) plan.own_statistics = true;
     learner_ = make_learner(rule_of_part(c.rule, c.workers), layout, plan, {parameters_, {gradient_.span()}, shared});

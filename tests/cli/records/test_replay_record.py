@@ -70,3 +70,22 @@ def test_learning_starts_after_the_steps_of_all_workers(tmp_path: Path) -> None:
     alone, four = (train(tmp_path, options, f"--collect threads {mode}")["counts"]["updates"]
                    for mode in ("--workers 1", "--workers 4 --agreement server"))  # fmt: skip
     assert alone == four > 0
+
+
+DQN = "--algorithm dqn --env CartPole-v1 --n-step 1 --train-every 8 --learning-starts 353"
+SAC = "--algorithm sac --env Pendulum-v1 --updates-per-step 0.125 --learning-starts 352"
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        f"{DQN} --collect threads --agreement server",
+        f"{DQN} --collect mpi --agreement gossip",
+        f"{SAC} --collect processes --agreement server",
+    ],
+)
+def test_asynchronous_learners_start_after_the_steps_of_the_run(tmp_path: Path, options: str) -> None:
+    """Only the last round's 32 steps have updates, although the faster worker takes most of all steps."""
+    mode = "--schedule async --workers 2 --step-cost wait:100us --slow-worker 1:50"
+    size = "--envs 2 --steps-per-round 32 --rounds 12 --hidden 8 --batch 8"
+    assert train(tmp_path, options, mode, size)["counts"]["updates"] == 4
