@@ -1,4 +1,4 @@
-// Where asynchronous learners gather the normalisation statistics of all their samples.
+// Where data-parallel learners gather the normalisation statistics of all their samples.
 //
 // Statistics are a count, then the means and then the variances of the features (BufferLayout). Those of n samples and
 // of a batch of b more are pooled by

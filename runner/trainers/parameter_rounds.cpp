@@ -7,13 +7,13 @@
 #include <utility>
 
 #include "core/accounting/time_account.hpp"
-#include "envs/registry.hpp"
-#include "envs/runtime/environment_warnings.hpp"
 #include "parallel/agree/share_parameters.hpp"
+#include "parallel/agree/synchronous_statistics.hpp"
 #include "parallel/collect/collection_plan.hpp"
 #include "parallel/schedule/own_updates.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/process/turns.hpp"
+#include "runner/trainers/free_learner_plan.hpp"
 #include "runner/trainers/joined_rounds.hpp"
 #include "runner/trainers/parameter_agreement_of.hpp"
 #include "runner/trainers/starting_parameters.hpp"
@@ -21,14 +21,16 @@
 namespace prl {
 namespace {
 
-LearnerPlan plan_of_own_part(const RunConfiguration& c, int worker) {
+LearnerPlan plan_of_own_part(const RunConfiguration& c, int worker, StatisticsPool* pool) {
   return {.shards = {1, 0, 1},
           .environments = c.environments / c.workers,
           .steps = c.steps_per_environment(),
           .seed = c.seed_of_learner(worker),
           .total_rounds = c.rounds + c.warmup_rounds,
           .cut_rows = segment_layout(c).cut_rows,
-          .on_policy = true};
+          .own_statistics = pool != nullptr,
+          .on_policy = true,
+          .statistics_pool = pool};
 }
 
 }  // namespace
@@ -49,8 +51,7 @@ ParameterRounds::ParameterRounds(const RunConfiguration& c, const NetworkLayout&
       agreed_(layout.parameter_count),
       seen_(agreed_.span()),
       episodes_(c.environments / c.workers, c.solved_return, c.stagger_resets),
-      boundary_(c, environments_of(transport.rank(), c.workers, c.environments)),
-      sample_means_(layout) {
+      boundary_(c, environments_of(transport.rank(), c.workers, c.environments)) {
   const EnvironmentRange range = environments_of(transport.rank(), c.workers, c.environments);
   const SegmentLayout blocks = segment_layout(c);
   blocks_ = AlignedBuffer<std::byte>(blocks.block_bytes() * static_cast<std::size_t>(range.count));
@@ -60,7 +61,8 @@ ParameterRounds::ParameterRounds(const RunConfiguration& c, const NetworkLayout&
   std::copy_n(agreed_.data(), agreed_.size(), own_.data());
   agreement_ = make_parameter_agreement(c, transport, agreed_.span());
   if (gossips_ || agree_every_ > 1) average_.emplace(transport, layout.parameter_count, statistics_range(layout));
-  learner_ = make_learner(rule_of_part(c.rule, c.workers), layout, plan_of_own_part(c, transport.rank()),
+  if (pools_statistics(c)) pool_ = std::make_unique<SynchronousStatistics>(transport, layout.buffers.size());
+  learner_ = make_learner(rule_of_part(c.rule, c.workers), layout, plan_of_own_part(c, transport.rank(), pool_.get()),
                           {own_.span(), {gradient_.span()}});
   RunState state;
   add_own_state(state);
@@ -130,13 +132,12 @@ bool ParameterRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& out
   const double collected = monotonic_seconds();
   if (!complete) shared_stop_.store(true);
   const WorkerReport report = report_of(complete, segment_, episodes_, collected - begin);
-  // A checkpoint needs all learners in one round, so they first make sure that nobody has given this one up.
-  const bool learns_at_once = configuration_.checkpoint.file.empty();
+  // A checkpoint and the pool need all learners in one round, so they first make sure that nobody has given it up.
+  const bool learns_at_once = configuration_.checkpoint.file.empty() && pool_ == nullptr;
   if (complete && learns_at_once) learn();
   const auto sum = [this](std::span<double> values) { sums_.add_up(values); };
   if (!join_reports(report, transport_.rank(), transport_.size(), sum, outcome)) {
     if (members_differ()) average_members(outcome);
-    if (rounds_done_ > rounds_done_before(configuration_)) warn_of_narrow_statistics();
     boundary_.rewind(episodes_);
     if (configuration_.checkpoint.unsaved_after(rounds_done_)) keep();
     return false;
@@ -154,7 +155,6 @@ bool ParameterRounds::run_round(const std::atomic<bool>& stop, RoundOutcome& out
   outcome.seconds = {collected - begin, monotonic_seconds() - collected};
   seen_ = members_differ() ? own_.span() : agreed_.span();
   if (members_differ() && configuration_.looks_after(rounds_done_ - 1)) average_members(outcome);
-  if (rounds_done_ == configuration_.warmup_rounds + configuration_.rounds_to_run()) warn_of_narrow_statistics();
   if (configuration_.checkpoint.due_after(rounds_done_)) keep();
   return true;
 }
@@ -167,29 +167,8 @@ void ParameterRounds::await_evaluation() {
 }
 
 void ParameterRounds::learn() {
-  sample_means_.before_learning(own_.span());
   learner_->ingest(SegmentView(segment_.layout(), segment_.bytes(), 0, segment_.count()));
   take_own_updates(*learner_);
-  sample_means_.after_learning(own_.span());
-}
-
-// Only a user's environment can differ between its instances.
-void ParameterRounds::warn_of_narrow_statistics() {
-  EnvironmentWarnings* const warnings = environment_of(configuration_).warnings();
-  if (warnings == nullptr || !configuration_.network.normalise_observations) return;
-  const UntimedScope untimed;
-  const CommunicationLedger before = transport_.ledger();
-  const auto add_up = [this](std::span<double> values) { sums_.add_up(values); };
-  const bool too_narrow = sample_means_.averaged_too_narrowly(seen_, transport_.size(), add_up);
-  transport_.ledger() = before;
-  if (!too_narrow || transport_.rank() != 0) return;
-  const std::string cause =
-      "the workers' observations differ, and a synchronous server or gossip only averages their normalisation "
-      "statistics, so the policy's variances are too small";
-  warnings->raise(WarningKind::kNarrowStatistics,
-                  fmt::format("{}: {}give --schedule async --order round-robin or --agreement all-reduce, which pool "
-                              "the statistics",
-                              cause, agree_every_ > 1 ? "lower --agree-every, or " : ""));
 }
 
 void ParameterRounds::average_members(RoundOutcome& outcome) {

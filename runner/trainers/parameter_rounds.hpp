@@ -5,7 +5,8 @@
 // To its learner a worker's environments are the whole of a batch: statistics such as the normalisation of advantages, the
 // minibatches and a replay are a worker's own, and amounts that count the steps or episodes of all workers are divided by
 // their number. So are its optimiser's moments, which are not averaged: they are averages over the worker's own gradients,
-// and go on beside parameters that jump at a meeting. (With plain gradient steps there are none.)
+// and go on beside parameters that jump at a meeting. (With plain gradient steps there are none.) The running statistics of
+// observations and returns are pooled in every round, also between meetings.
 //
 // A run evaluates and ends with the server's parameters if the workers have just met. Between meetings, and always with
 // gossip, it takes the average of all members' parameters, which no member receives. After any other round parameters()
@@ -25,7 +26,6 @@
 #include "runner/loop/round_runner.hpp"
 #include "runner/trainers/gathered_state.hpp"
 #include "runner/trainers/round_boundary.hpp"
-#include "runner/trainers/sample_means.hpp"
 
 namespace prl {
 
@@ -62,8 +62,6 @@ class ParameterRounds final : public RoundRunner {
   void join_replay_counts();
   // All workers call it; parameters() become the average on worker 0.
   void average_members(RoundOutcome& outcome);
-  // All workers call it when the run ends.
-  void warn_of_narrow_statistics();
   bool members_differ() const { return gossips_ || !meeting_due(); }
   bool meeting_due() const { return rounds_done_ % agree_every_ == 0 || rounds_done_ == all_rounds_; }
 
@@ -87,10 +85,10 @@ class ParameterRounds final : public RoundRunner {
   std::span<float> seen_;
   std::unique_ptr<ParameterAgreement<float>> agreement_;
   std::optional<AverageOfMembers<float>> average_;  // where members may differ after a round
+  std::unique_ptr<StatisticsPool> pool_;            // null unless the learners pool their statistics
   std::unique_ptr<Learner> learner_;
   EpisodeReturns episodes_;
   RoundBoundary boundary_;
-  SampleMeans sample_means_;
   std::optional<ReplayCounts> replay_counts_;
   GatheredState kept_;  // worker 0's, after keep()
 };

@@ -38,6 +38,28 @@ def test_asynchronous_learners_end_with_the_statistics_of_all_samples(tmp_path, 
     assert variance == pytest.approx(1 + 100 * share * (1 - share), rel=1e-4)
 
 
+SHIFTED = f"{UNEVEN}:Shifted --envs 2 --steps-per-round 128 --rounds 10 --normalise-observations true"
+
+
+@pytest.mark.parametrize(
+    "mode",
+    [
+        f"{THREADS} --agreement server",
+        f"{PROCESSES} --agreement gossip --agree-every 3 --algorithm dqn --learning-starts 300",
+        f"{MPI} --agreement server --agree-every 100",
+    ],
+)
+def test_synchronous_learners_end_with_the_statistics_of_all_samples(tmp_path, mode):
+    statistics = saved_parameters(tmp_path, SHIFTED, "--normalise-rewards false", mode)[-5:]
+    assert statistics == pytest.approx([1280, 15, 1.5, 26, 0.25], rel=1e-6)
+
+
+def test_workers_that_share_nothing_pool_no_statistics(tmp_path):
+    mode = f"{THREADS} {ROTATION} --agreement server --merge-rate 1 --refresh-after-merge false"
+    count, _, _, *variances = saved_parameters(tmp_path, SHIFTED, "--normalise-rewards false", mode)[-5:]
+    assert (count, *variances) == pytest.approx((640, 1, 0), abs=1e-6)
+
+
 @pytest.mark.parametrize("mode", [THREADS, MPI, f"{PROCESSES} {ROTATION}", f"{MPI} {ROTATION}"])
 def test_between_synchronisations_the_policy_is_the_workers_average(tmp_path, mode):
     """A synchronous server that first meets its workers after round 3 computes that average."""
