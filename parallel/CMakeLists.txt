@@ -1,5 +1,6 @@
 # Threads, processes and agreement: no LibTorch, no losses. MPI is a library of its own.
 file(GLOB_RECURSE prl_parallel_sources CONFIGURE_DEPENDS *.cpp)
+list(FILTER prl_parallel_sources EXCLUDE REGEX "/loopback_library.cpp$")
 set(prl_mpi_sources ${prl_parallel_sources})
 list(FILTER prl_mpi_sources INCLUDE REGEX "/mpi_[^/]*$")
 list(FILTER prl_parallel_sources EXCLUDE REGEX "/mpi_[^/]*$")
@@ -16,5 +17,13 @@ prl_hot_sources(prl_parallel agree/gossip/gossip_exchange.cpp agree/gossip/membe
 add_library(prl_mpi STATIC ${prl_mpi_sources})
 # The deprecated C++ bindings would need a library of their own.
 target_compile_definitions(prl_mpi PUBLIC OMPI_SKIP_MPICXX)
-target_link_libraries(prl_mpi PUBLIC prl_parallel MPI::MPI_C)
+target_link_libraries(prl_mpi PUBLIC prl_parallel MPI::MPI_C ${CMAKE_DL_LIBS})
 prl_compile_together(prl_mpi collect/mpi/mpi_collector.cpp schedule/mpi/mpi_actors.cpp)
+
+# mpirun loads this library, so it gets none of the build's sanitizers.
+add_library(prl_loopback MODULE host/loopback_library.cpp transport/mpi/mpi_loopback_bind.cpp)
+target_include_directories(prl_loopback PRIVATE ${CMAKE_SOURCE_DIR})
+target_link_libraries(prl_loopback PRIVATE ${CMAKE_DL_LIBS})
+set_target_properties(prl_loopback PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib)
+add_dependencies(prl_mpi prl_loopback)
+install(TARGETS prl_loopback LIBRARY DESTINATION lib)

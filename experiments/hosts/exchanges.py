@@ -89,7 +89,7 @@ def on_one_machine(options: argparse.Namespace) -> int:
 
     def launch(ranks: int, arguments: list[str]) -> int:
         words = [*launcher_of(program).on_this_host(ranks), str(program), *arguments]
-        return subprocess.run(words, env=one_host_environment(), timeout=_TIMEOUT_SECONDS, check=False).returncode
+        return subprocess.run(words, env=one_host_environment(words), timeout=_TIMEOUT_SECONDS, check=False).returncode
 
     with tempfile.TemporaryDirectory(prefix="prl-exchanges-") as folder:
         status, entries = _measured(options, Path(folder), launch)

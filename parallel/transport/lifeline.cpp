@@ -127,17 +127,18 @@ bool Lifeline::broken() const {
 
 void Lifeline::tell_to_stop() const { send(socket_.get(), &kStop, 1, MSG_NOSIGNAL | MSG_DONTWAIT); }
 
-LifelineListener::LifelineListener()
+LifelineListener::LifelineListener(bool loopback_only)
     : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)), token_(random_token()) {
   if (!socket_.is_open()) fail("be made");
   sockaddr_in address{};
   address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_ANY);
+  address.sin_addr.s_addr = htonl(loopback_only ? INADDR_LOOPBACK : INADDR_ANY);
   socklen_t length = sizeof(address);
   auto* const any = reinterpret_cast<sockaddr*>(&address);
   if (bind(socket_.get(), any, length) != 0 || listen(socket_.get(), SOMAXCONN) != 0) fail("listen");
   if (getsockname(socket_.get(), any, &length) != 0) fail("tell its port");
-  address_ = std::to_string(ntohs(address.sin_port)) + "-" + token_ + "@" + own_addresses();
+  const std::string hosts = loopback_only ? "127.0.0.1" : own_addresses();
+  address_ = std::to_string(ntohs(address.sin_port)) + "-" + token_ + "@" + hosts;
 }
 
 std::optional<Lifeline> LifelineListener::accept() {

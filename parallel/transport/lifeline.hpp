@@ -67,7 +67,7 @@ class Lifeline {
 class LifelineListener {
  public:
   // Throws std::runtime_error where no socket can be had.
-  LifelineListener();
+  explicit LifelineListener(bool loopback_only = false);
 
   // What a caller has to know: "PORT-TOKEN@ADDRESS,ADDRESS...", this host's addresses, its loopback first.
   const std::string& address() const { return address_; }

@@ -16,7 +16,7 @@ from pathlib import Path
 from types import FrameType
 from typing import IO, Any
 
-from prl.mpi_launcher import HYDRA_HOSTFILE_VARIABLE, HYDRA_PROXY, last_message
+from prl.mpi_launcher import HYDRA_HOSTFILE_VARIABLE, HYDRA_PROXY, OpenMpi, last_message, preload_name
 from prl.mpi_launcher import ONE_HOST_SETTINGS as ONE_HOST_SETTINGS
 
 _INTERRUPT_GRACE_SECONDS = 1.5
@@ -30,8 +30,8 @@ class BenchmarkError(RuntimeError):
     """One line: what went wrong and what to do."""
 
 
-def one_host_environment() -> dict[str, str]:
-    """This process's environment, for a program whose MPI ranks are to stay on this host."""
+def one_host_environment(command: Sequence[str] = ()) -> dict[str, str]:
+    """This process's environment, for a command whose MPI ranks are to stay on this host."""
     inherited = {name: value for name, value in os.environ.items() if not _OF_A_TASK.match(name)}
     inherited.pop(HYDRA_HOSTFILE_VARIABLE, None)
     # hwloc's display plugin takes TensorBoard's port for an X server's, and mpirun would wait for its answer for ever.
@@ -42,6 +42,8 @@ def one_host_environment() -> dict[str, str]:
     inherited["PRL_CORES"] = inherited.get("PRL_CORES") or "fastest"
     # A user's PRL_REPLAY_CHECK=true would add to their seconds. Advice and studies ask for it once, before they time anything.
     inherited["PRL_REPLAY_CHECK"] = "false"
+    if library := OpenMpi().loopback_library(command):
+        inherited["LD_PRELOAD"] = f"{inherited.get('LD_PRELOAD', '')}:{preload_name(library)}".lstrip(":")
     return inherited | ONE_HOST_SETTINGS
 
 
@@ -108,7 +110,7 @@ class Child:
         self._timeout_seconds = timeout_seconds
         self._process = subprocess.Popen(
             list(command),
-            env=one_host_environment(),
+            env=one_host_environment(command),
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=self._errors,

@@ -71,6 +71,20 @@ class OpenMpi:
         """Further options, with which waiting ranks leave their cores to others."""
         return ["--mca", "mpi_yield_when_idle", "1"]
 
+    def loopback_library(self, command: Sequence[str]) -> Path | None:
+        """For a command that begins with on_this_host(), its program's library that keeps mpirun on loopback."""
+        options = self._options()
+        program_index = 3 + len(options)
+        if list(command[3:program_index]) != options:
+            return None
+        words = list(command[program_index:])
+        if words[: len(self.yielding())] == self.yielding():
+            words = words[len(self.yielding()) :]
+        if not words or not Path(words[0]).is_file():
+            return None
+        libraries = [folder / "lib/libprl_loopback.so" for folder in Path(words[0]).resolve().parents]
+        return next(filter(Path.is_file, libraries), None)
+
     def across(self, hosts: Sequence[HostRanks], command: Sequence[str]) -> list[str]:
         """The words after `env` that run the command on these hosts, with neighbouring ranks on one host."""
         # Called by its whole path, mpirun looks for Open MPI in the same place on the other hosts.
@@ -130,6 +144,12 @@ def _first_word(name: str, path: str | None) -> str:
     if path is None or path == shutil.which(name):
         return name
     return path
+
+
+@cache
+def preload_name(library: Path) -> str:
+    """A name for the library, while this process lives, without the blanks and colons at which LD_PRELOAD is split."""
+    return str(Path("/proc/self").resolve() / "fd" / str(os.open(library, os.O_RDONLY)))
 
 
 @cache

@@ -12,9 +12,11 @@
 #include <utility>
 
 #include "parallel/transport/mpi/mpi_c.hpp"
+#include "parallel/transport/mpi/mpi_loopback.hpp"
 #include "runner/io/checkpoint_file.hpp"
 #include "runner/launch/mpi_launcher.hpp"
 #include "runner/launch/mpirun_process.hpp"
+#include "runner/launch/one_host_defaults.hpp"
 #include "runner/process/processor_level.hpp"
 
 namespace prl {
@@ -102,10 +104,9 @@ void prepare_to_start_ranks() {
       {"EVENT_NOEPOLL", "1"},
   };
   for (const auto& [name, value] : settings) setenv(name, value, 0);
-  // Separate jobs talk over TCP, for which Open MPI leaves out the loopback interface even if there is no other.
-  if (has_only_loopback() && std::getenv("OMPI_MCA_btl_tcp_if_exclude") == nullptr) {
-    setenv("OMPI_MCA_btl_tcp_if_include", "lo", 0);
-  }
+  // Separate jobs talk over TCP. A launcher of the user's may have other hosts for them.
+  const bool stays_on_this_host = launched_ranks() == 0 && launcher_stays_on_this_host();
+  if (stays_on_this_host || has_only_loopback()) choose_loopback();
 }
 
 void start_under_mpirun(int ranks, const std::vector<std::string>& arguments, const std::filesystem::path& checkpoint) {

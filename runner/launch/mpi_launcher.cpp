@@ -15,6 +15,7 @@
 
 #include "parallel/host/display_search.hpp"
 #include "parallel/transport/mpi/mpi_c.hpp"
+#include "parallel/transport/mpi/mpi_loopback.hpp"
 #include "parallel/transport/mpi/mpich_memory.hpp"
 #include "runner/launch/mpi_launch.hpp"
 #include "runner/launch/one_host_defaults.hpp"
@@ -48,7 +49,10 @@ std::vector<std::string> prepare_open_mpi() {
                                  mpirun.passed_over.string()));
   }
   shelter_mpi_daemons();
-  set_one_host_defaults(open_mpi_major());
+  if (launcher_stays_on_this_host()) {
+    preload_loopback_library();
+    set_one_host_defaults(open_mpi_major());
+  }
   // A whole path makes mpirun expect Open MPI in the same place on other hosts, so it is only given where it is needed.
   const std::string command = mpirun.passed_over.empty() ? "mpirun" : mpirun.path.string();
   // Oversubscription is always allowed: mpirun counts cores where prl counts the processors that it may use.

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <initializer_list>
+#include <iterator>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -54,33 +55,36 @@ std::filesystem::path mpi_configuration_folder() {
   return std::filesystem::exists(configuration / "openmpi-mca-params.conf", ignored) ? configuration : "";
 }
 
-// Whether a parameter, as NAME=VALUE, leaves the ranks on this host and allows shared memory through the ob1 layer.
-bool parameter_allows_defaults(std::string_view parameter) {
+// Whether a parameter, as NAME=VALUE, may name other hosts, by itself or through further settings.
+bool may_name_hosts(std::string_view parameter) {
   const std::size_t equals = parameter.find('=');
   // Files may also hold options of mpirun.
-  if (equals == std::string::npos || parameter.starts_with('-')) return false;
+  if (equals == std::string::npos || parameter.starts_with('-')) return true;
+  const std::string_view name = parameter.substr(0, equals);
+  const std::string_view value = parameter.substr(equals + 1);
+  if (contains_any(name, {"hostfile", "dash_host", "rankfile", "rank_file"})) return value != "none";
+  return contains_any(name, {"param_file", "file_prefix"});
+}
+
+// Whether a parameter allows shared memory through the ob1 layer.
+bool parameter_allows_defaults(std::string_view parameter) {
+  const std::size_t equals = parameter.find('=');
   const std::string_view name = parameter.substr(0, equals);
   const std::string_view value = parameter.substr(equals + 1);
   if (name == "pml" || name == "mtl" || name == "btl") {
     // Distributions exclude some network libraries, none of which the defaults name.
-    return value == "ob1" || (value.starts_with('^') && !contains_any(value, {"ob1", "vader", "sm", "self", "tcp"}));
+    return value == "ob1" || (value.starts_with('^') && !contains_any(value, {"ob1", "vader", "sm", "self"}));
   }
-  if (contains_any(name, {"hostfile", "dash_host", "rankfile", "rank_file"})) return value == "none";
   if (name.starts_with("btl_")) return starts_with_any(name, {"btl_base_", "btl_tcp_"});
-  const bool names_further_settings = contains_any(name, {"param_file", "file_prefix", "env_list"});
   const bool tunes_transport = starts_with_any(name, {"pml_", "mtl_", "opal_common_"});
-  const bool maps_ranks = contains_any(name, {"mapping_policy", "rmaps_dist"});
-  return !names_further_settings && !tunes_transport && !maps_ranks;
+  return !tunes_transport && !contains_any(name, {"env_list", "mapping_policy", "rmaps_dist"});
 }
 
-bool variable_allows_defaults(std::string_view variable) {
-  if (starts_with_any(variable, {"OMPI_MCA_", "PRTE_MCA_"})) {
-    return parameter_allows_defaults(variable.substr(std::string_view("OMPI_MCA_").size()));
+bool has_variable(std::initializer_list<std::string_view> starts) {
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    if (starts_with_any(*variable, starts)) return true;
   }
-  const bool of_batch_job = starts_with_any(variable, {"SLURM_JOB", "PBS_JOBID", "LSB_JOBID", "PE_HOSTFILE", "FLUX_"});
-  const bool tunes_transport = starts_with_any(variable, {"UCX_", "PSM_", "PSM2_", "FI_"});
-  const bool moves_files = starts_with_any(variable, {"OPAL_PREFIX", "OPAL_SYSCONFDIR", "PRTE_PREFIX"});
-  return !of_batch_job && !tunes_transport && !moves_files;
+  return false;
 }
 
 std::vector<std::filesystem::path> open_mpi_parameter_files(const std::filesystem::path& system) {
@@ -89,19 +93,22 @@ std::vector<std::filesystem::path> open_mpi_parameter_files(const std::filesyste
           system / "openmpi-mca-params-override.conf"};
 }
 
-bool files_allow_defaults() {
-  const std::filesystem::path system = mpi_configuration_folder();
-  if (system.empty()) return false;
-  std::vector<std::filesystem::path> parameter_files = open_mpi_parameter_files(system);
-  // Distributions package the launcher of Open MPI 5 separately.
-  for (const std::filesystem::path& folder : {system, system / "../prte", system / "../prrte"}) {
-    if (!entries_of(folder / "prte-default-hostfile").empty()) return false;
-    parameter_files.push_back(folder / "prte-mca-params.conf");
+// Distributions package the launcher of Open MPI 5 separately.
+std::vector<std::filesystem::path> folders_of_prte(const std::filesystem::path& system) {
+  return {system, system / "../prte", system / "../prrte"};
+}
+
+// The parameters of the environment and of all files, as NAME=VALUE.
+std::vector<std::string> given_parameters(const std::filesystem::path& system) {
+  std::vector<std::string> parameters;
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    if (!starts_with_any(*variable, {"OMPI_MCA_", "PRTE_MCA_"})) continue;
+    parameters.emplace_back(std::string_view(*variable).substr(std::string_view("OMPI_MCA_").size()));
   }
-  if (!entries_of(system / "openmpi-default-hostfile").empty()) return false;
-  return std::ranges::all_of(parameter_files, [](const std::filesystem::path& file) {
-    return std::ranges::all_of(entries_of(file), parameter_allows_defaults);
-  });
+  std::vector<std::filesystem::path> files = open_mpi_parameter_files(system);
+  for (const std::filesystem::path& folder : folders_of_prte(system)) files.push_back(folder / "prte-mca-params.conf");
+  for (const std::filesystem::path& file : files) std::ranges::move(entries_of(file), std::back_inserter(parameters));
+  return parameters;
 }
 
 // hwloc would read every PCI device, and its plugins would look for GPUs and displays. CPUs and caches are still found.
@@ -119,13 +126,8 @@ bool places_session_folder(std::string_view parameter) {
 
 // Launchers of Open MPI 4 that start together race for a common session folder, and the loser fails
 // (https://github.com/open-mpi/ompi/issues/8510). mpirun creates the folder that is named here, and removes it.
-void name_own_session_folder() {
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    if (places_session_folder(*variable)) return;
-  }
-  for (const std::filesystem::path& file : open_mpi_parameter_files(mpi_configuration_folder())) {
-    if (std::ranges::any_of(entries_of(file), places_session_folder)) return;
-  }
+void name_own_session_folder(const std::vector<std::string>& parameters) {
+  if (std::ranges::any_of(parameters, places_session_folder)) return;
   std::error_code error;
   const std::filesystem::path parent = std::filesystem::temp_directory_path(error);
   if (error) return;
@@ -135,19 +137,31 @@ void name_own_session_folder() {
 
 }  // namespace
 
-void set_one_host_defaults(int open_mpi_major) {
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    if (!variable_allows_defaults(*variable)) return;
+bool launcher_stays_on_this_host() {
+  const bool in_batch_job = has_variable({"SLURM_JOB", "PBS_JOBID", "LSB_JOBID", "PE_HOSTFILE"});
+  const bool ignores_allocation = variable_or_empty("OMPI_MCA_ras") == "^slurm,tm,lsf,gridengine";
+  if (in_batch_job && !ignores_allocation) return false;
+  if (has_variable({"FLUX_", "OPAL_PREFIX", "OPAL_SYSCONFDIR", "PRTE_PREFIX"})) return false;
+  const std::filesystem::path system = mpi_configuration_folder();
+  if (system.empty() || !entries_of(system / "openmpi-default-hostfile").empty()) return false;
+  for (const std::filesystem::path& folder : folders_of_prte(system)) {
+    if (!entries_of(folder / "prte-default-hostfile").empty()) return false;
   }
-  if (!files_allow_defaults()) return;
+  return std::ranges::none_of(given_parameters(system), may_name_hosts);
+}
+
+void set_one_host_defaults(int open_mpi_major) {
+  if (has_variable({"UCX_", "PSM_", "PSM2_", "FI_"})) return;
+  const std::vector<std::string> parameters = given_parameters(mpi_configuration_folder());
+  if (!std::ranges::all_of(parameters, parameter_allows_defaults)) return;
   ::setenv("OMPI_MCA_pml", "ob1", 0);
   const std::string shared_memory = open_mpi_major < 5 ? "vader" : "sm";
-  ::setenv("OMPI_MCA_btl", ("self,tcp," + shared_memory).c_str(), 0);
+  ::setenv("OMPI_MCA_btl", ("self," + shared_memory).c_str(), 0);
   // A message above the eager limit costs a handshake and a system call. 32 KiB holds half the gradient of two 64x64
   // networks.
   ::setenv(("OMPI_MCA_btl_" + shared_memory + "_eager_limit").c_str(), "32768", 0);
   skip_search_for_devices();
-  if (open_mpi_major < 5) name_own_session_folder();
+  if (open_mpi_major < 5) name_own_session_folder(parameters);
 }
 
 }  // namespace prl

@@ -3,9 +3,12 @@
 
 namespace prl {
 
-// Sets variables that leave out those searches and speed up messages in shared memory, for the mpirun that this process
-// is about to start. Sets none that the user has set. Sets none at all if ranks may start on other hosts, if the
-// environment or a parameter file chooses or tunes a transport, or if the parameter files of that mpirun cannot be found.
+// Whether a launcher of Open MPI that this process starts is known to keep all ranks on this host. That is unknown if its
+// parameter files cannot be found.
+bool launcher_stays_on_this_host();
+
+// Sets variables that leave out those searches and speed up messages in shared memory, for an mpirun that stays on this
+// host. Sets none that the user has set, and none at all if the environment or a parameter file chooses or tunes a transport.
 // With those defaults, an mpirun of Open MPI 4 also gets a session folder of its own.
 void set_one_host_defaults(int open_mpi_major);
 

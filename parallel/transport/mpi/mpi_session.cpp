@@ -17,6 +17,7 @@
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
 #include "parallel/transport/mpi/mpi_leaks.hpp"
+#include "parallel/transport/mpi/mpi_loopback.hpp"
 #include "parallel/transport/mpi/mpi_rank_places.hpp"
 #include "parallel/transport/mpi/mpi_spawner.hpp"
 #include "parallel/transport/mpi/mpich_memory.hpp"
@@ -60,11 +61,7 @@ void avoid_harmless_errors() {
   // replaces Debian's setting, so it repeats its exclusion of pt2pt.
   setenv("OMPI_MCA_osc", "^ucx,pt2pt", 0);
   // It also prints one where it finds no route between a host's own IPv6 addresses. Ranks of one host need none.
-  const char* const ranks = std::getenv("OMPI_COMM_WORLD_SIZE");
-  const char* const ranks_on_host = std::getenv("OMPI_COMM_WORLD_LOCAL_SIZE");
-  if (ranks != nullptr && ranks_on_host != nullptr && std::atoi(ranks) == std::atoi(ranks_on_host)) {
-    setenv("OMPI_MCA_btl_tcp_disable_family", "6", 0);
-  }
+  if (job_has_one_host()) setenv("OMPI_MCA_btl_tcp_disable_family", "6", 0);
 }
 
 }  // namespace
@@ -84,6 +81,8 @@ MpiSession::MpiSession(std::optional<JobBeside> beside, RankThreads threads)
   const bool together = threads == RankThreads::kTogether;
   const int wanted = beside_ || together ? MPI_THREAD_MULTIPLE : MPI_THREAD_SERIALIZED;
   if (outermost_session == nullptr) {
+    if (!beside_ && job_has_one_host()) choose_loopback();
+    const LoopbackStart on_loopback;
     check_mpi(MPI_Init_thread(nullptr, nullptr, wanted, &level), "start");
     outermost_session = this;
   } else {

@@ -9,6 +9,7 @@
 
 #include "parallel/transport/communication.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_loopback.hpp"
 
 namespace prl {
 namespace {
@@ -64,7 +65,7 @@ SpawnedPlace parse_spawned_place(const std::string& text) {
 }
 
 MpiSpawner::MpiSpawner(std::vector<std::string> command, std::string place_word)
-    : command_(std::move(command)), place_word_(std::move(place_word)) {
+    : command_(std::move(command)), place_word_(std::move(place_word)), listener_(loopback_is_chosen()) {
   int level = MPI_THREAD_SINGLE;
   check_mpi(MPI_Query_thread(&level), "tell what threads may do");
   if (level < MPI_THREAD_MULTIPLE) {

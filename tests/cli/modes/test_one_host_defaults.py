@@ -61,3 +61,17 @@ def variables_of_mpirun(tmp_path, variables, files):
     environment = {"PATH": str(tmp_path / "bin"), "HOME": str(tmp_path), **variables}
     printed = subprocess.check_output([PRL, "train", "--collect", "mpi", "--workers", "2"], env=environment, text=True)
     return dict(line.split("=", 1) for line in printed.splitlines())
+
+
+@pytest.mark.parametrize(
+    ("variables", "files", "confined"),
+    [
+        ({"OMPI_MCA_pml": "ucx"}, {}, True),
+        ({"SLURM_JOB_ID": "7"}, {}, False),
+        ({"OMPI_MCA_orte_default_hostfile": "hosts"}, {}, False),
+        ({}, {USER_FILE: "orte_default_dash_host = other"}, False),
+        ({}, {"etc/openmpi-default-hostfile": "other slots=2"}, False),
+    ],
+)
+def test_an_mpirun_that_may_have_other_hosts_is_not_confined_to_loopback(tmp_path, variables, files, confined):
+    assert ("LD_PRELOAD" in variables_of_mpirun(tmp_path, variables, files)) == confined
