@@ -10,6 +10,8 @@ pytestmark = pytest.mark.preloaded("gymnasium")
 UNEVEN = f"--replay-check false --env py:{ROOT}/tests/support/uneven_envs.py"
 ASYNC = "--schedule async"
 ROTATION = f"{ASYNC} --order round-robin"
+ONLY_OBSERVATIONS = "--normalise-observations true --normalise-rewards false"
+SHIFTED = f"{UNEVEN}:Shifted --envs 2 --steps-per-round 128 --rounds 10 {ONLY_OBSERVATIONS}"
 
 
 def saved_parameters(folder, *options):
@@ -28,17 +30,13 @@ def saved_parameters(folder, *options):
     ],
 )
 def test_asynchronous_learners_end_with_the_statistics_of_all_samples(tmp_path, mode):
-    size = "--envs 2 --steps-per-round 128 --rounds 10 --normalise-observations true"
-    count, mean, index, variance, index_variance = saved_parameters(tmp_path, f"{UNEVEN}:Shifted", size, mode)[-5:]
+    count, mean, index, variance, index_variance = saved_parameters(tmp_path, SHIFTED, mode)[-5:]
     # The mean of the instances' index says how the samples were shared, which the order of arrival leaves open.
     share = index - 1
     assert count == 1280
     assert share == pytest.approx(0.5) if "round-robin" in mode else 0 < share < 1
     assert (mean, index_variance) == pytest.approx((10 * index, share * (1 - share)), rel=1e-4)
     assert variance == pytest.approx(1 + 100 * share * (1 - share), rel=1e-4)
-
-
-SHIFTED = f"{UNEVEN}:Shifted --envs 2 --steps-per-round 128 --rounds 10 --normalise-observations true"
 
 
 @pytest.mark.parametrize(
@@ -50,13 +48,13 @@ SHIFTED = f"{UNEVEN}:Shifted --envs 2 --steps-per-round 128 --rounds 10 --normal
     ],
 )
 def test_synchronous_learners_end_with_the_statistics_of_all_samples(tmp_path, mode):
-    statistics = saved_parameters(tmp_path, SHIFTED, "--normalise-rewards false", mode)[-5:]
+    statistics = saved_parameters(tmp_path, SHIFTED, mode)[-5:]
     assert statistics == pytest.approx([1280, 15, 1.5, 26, 0.25], rel=1e-6)
 
 
 def test_workers_that_share_nothing_pool_no_statistics(tmp_path):
     mode = f"{THREADS} {ROTATION} --agreement server --merge-rate 1 --refresh-after-merge false"
-    count, _, _, *variances = saved_parameters(tmp_path, SHIFTED, "--normalise-rewards false", mode)[-5:]
+    count, _, _, *variances = saved_parameters(tmp_path, SHIFTED, mode)[-5:]
     assert (count, *variances) == pytest.approx((640, 1, 0), abs=1e-6)
 
 
@@ -64,6 +62,8 @@ def test_workers_that_share_nothing_pool_no_statistics(tmp_path):
 def test_between_synchronisations_the_policy_is_the_workers_average(tmp_path, mode):
     """A synchronous server that first meets its workers after round 3 computes that average."""
     options = "--algorithm a2c --env CartPole-v1 --agreement server --anneal-learning-rate false --evaluate-every 3"
+    # Asynchronous workers pool their statistics one after the other, and so would scale their rewards differently.
+    options += " --normalise-observations false --normalise-rewards false"
     expected = saved_parameters(tmp_path, options, THREADS, "--rounds 3 --agree-every 3")
     returns = read_json(tmp_path / "record.json")["curve"][-1]["evaluation_return"]
     stopped = saved_parameters(tmp_path, options, mode, "--rounds 9 --agree-every 8 --stop-after 3 --checkpoint c")

@@ -196,19 +196,23 @@ def test_bytes_of_split_gradients(tmp_path: Path, collect: str, workers: int) ->
     assert counted(record, "weights") == counted(record, "trajectories") == (0, 0)
 
 
+# A count, and the means and variances of CartPole's four observations and of the return, as doubles.
+STATISTICS_BYTES = 8 * (1 + 2 * 5)
+
+
 @pytest.mark.parametrize(("collect", "workers"), [("threads", 2), ("processes", 4), ("mpi", 2)])
 @pytest.mark.parametrize("agree_every", [1, 2, 3])
 def test_bytes_of_a_parameter_server(tmp_path: Path, collect: str, workers: int, agree_every: int) -> None:
     """Worker 0 serves: of 2 S (P - 1) bytes a meeting it sends half, and there is one after the last round."""
     mode = f"--collect {collect} --workers {workers} --agreement server --agree-every {agree_every}"
-    record = train(tmp_path, mode, "--algorithm a2c --env CartPole-v1 --rounds 8 --warmup-rounds 1")
+    record = train(tmp_path, mode, "--algorithm a2c --preset stable --env CartPole-v1 --rounds 8 --warmup-rounds 1")
     # Of 9 rounds, of which the first is not counted.
     meetings = {1: 8, 2: 5, 3: 3}[agree_every]
     sent = meetings * (workers - 1)
     assert counted(record, "weights") == (sent * 4 * record["counts"]["parameters"], sent)
     assert counted(record, "gradients") == counted(record, "trajectories") == (0, 0)
     report = 8 * (3 + 3 * workers)
-    assert counted(record, "control") == (8 * report * (workers - 1), 8 * (workers - 1))
+    assert counted(record, "control") == (8 * (report + STATISTICS_BYTES) * (workers - 1), 2 * 8 * (workers - 1))
     assert record["counts"]["updates"] == 8 * workers
 
 
@@ -226,14 +230,14 @@ def test_bytes_of_a_parameter_server(tmp_path: Path, collect: str, workers: int,
 def test_bytes_of_a_gossip(tmp_path: Path, collect: str, workers: int, graph: str, sent: int, beside: int) -> None:
     """`sent`: messages of each worker a meeting, `beside`: push-sum's weight in each. Measuring is not counted."""
     mode = f"--collect {collect} --workers {workers} --agreement gossip --graph {graph} --agree-every 2"
-    record = train(tmp_path, mode, "--algorithm a2c --env CartPole-v1 --rounds 8 --warmup-rounds 1 --evaluate-every 4")
+    record = train(tmp_path, mode, "--algorithm a2c --preset stable --env CartPole-v1 --rounds 8 --warmup-rounds 1 --evaluate-every 4")
     message = 4 * record["counts"]["parameters"] + beside
     # Meetings after rounds 2, 4, 6, 8 and 9, of which the first is not counted.
     assert counted(record, "weights") == (5 * sent * message, 5 * sent)
     points = [point["weights_bytes_of_all_workers"] for point in record["curve"] if "disagreement" in point]
     assert points == [2 * workers * sent * message, 5 * workers * sent * message]
     report = 8 * (3 + 3 * workers)
-    assert counted(record, "control") == (8 * report * (workers - 1), 8 * (workers - 1))
+    assert counted(record, "control") == (8 * (report + STATISTICS_BYTES) * (workers - 1), 2 * 8 * (workers - 1))
     assert counted(record, "gradients") == counted(record, "trajectories") == (0, 0)
 
 
