@@ -68,6 +68,8 @@ NetworkSpec EnvironmentInfo::fitted(NetworkSpec network) const {
   network.reset_steps = reset_steps;
   network.clip_rewards = clip_rewards;
   network.table_states = table_states;
+  if (needs_normalised_observations) network.normalise_observations = true;
+  if (needs_normalised_rewards) network.normalise_rewards = true;
   return network;
 }
 

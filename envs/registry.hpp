@@ -46,6 +46,9 @@ struct EnvironmentInfo {
   std::string observation_parts = {};
   int table_states = 0;  // if it was opened for a table, the observation is the index of one of so many states
   std::vector<std::string> agent_names = {};
+  // Its normalising wrappers were switched off, and prl normalises in their place (python/prl/env_host/normalisers.py).
+  bool needs_normalised_observations = false;
+  bool needs_normalised_rewards = false;
 
   ActionKind action_kind() const;
   // Floats of a step, of all agents.

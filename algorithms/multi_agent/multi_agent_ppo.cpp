@@ -10,6 +10,9 @@
 namespace prl {
 namespace {
 
+// The field `active` has another value for an agent that has left and may still be paid (python/prl/env_host/world.py).
+constexpr float kActing = 1.0F;
+
 // The values of one agent's trajectory are too few to be worth a trip to the GPU.
 NetworkLayout on_cpu(NetworkLayout layout) {
   layout.spec.device = Device::kCpu;
@@ -72,17 +75,27 @@ class AgentTrajectories final : public ForwardingLearner {
     int world_cuts = 0;
     int cuts = 0;
     int at = 0;
+    int episode_begin = 0;  // the agent's first step in the world's episode
     for (int t = 0; t < steps; ++t) {
       const float* now = world.observations + area(t, size);
       const float* next = is_cut(world.ends, steps, t) ? world.cut_observations + area(world_cuts++, size) : now + size;
-      if (*fields_.active.of(now, agent) == 0.0F) continue;
+      if (t > 0 && world.ends[t - 1] != 0) episode_begin = at;
+      const float active = *fields_.active.of(now, agent);
+      const float reward = *fields_.reward.of(next, agent);
+      const bool credits_last_step = active != kActing && at > episode_begin;
+      if (credits_last_step) own.rewards[at - 1] += reward;
+      if (active == 0.0F) continue;
+      if (credits_last_step) {
+        --at;  // that step also takes this one's end and bootstrap value
+      } else {
+        const int column = t * spec_.agents + agent;
+        write_sample(now, agent, own.observations + area(at, spec_.sample_size()));
+        std::copy_n(world.actions + area(column, spec_.action_size()), spec_.action_size(),
+                    own.actions + area(at, spec_.action_size()));
+        own.log_probs[at] = world.log_probs[column];
+        own.rewards[at] = reward;
+      }
       const auto end = static_cast<std::uint8_t>(*fields_.end.of(next, agent));
-      const int column = t * spec_.agents + agent;
-      write_sample(now, agent, own.observations + area(at, spec_.sample_size()));
-      std::copy_n(world.actions + area(column, spec_.action_size()), spec_.action_size(),
-                  own.actions + area(at, spec_.action_size()));
-      own.log_probs[at] = world.log_probs[column];
-      own.rewards[at] = *fields_.reward.of(next, agent);
       own.ends[at] = end != 0 ? end : world.ends[t];
       own.bootstrap[at] = 0.0F;
       if (own.ends[at] == kTruncated || (own.ends[at] == 0 && t == steps - 1)) {

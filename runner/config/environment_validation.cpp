@@ -8,6 +8,17 @@
 #include "runner/config/validation_parts.hpp"
 
 namespace prl {
+namespace {
+
+// Otherwise neither the environment's wrapper nor prl would normalise.
+void require_normalisation(bool needed, bool enabled, std::string_view values) {
+  require(enabled || !needed,
+          fmt::format("a wrapper of the environment normalises {0}, which prl does in its place, so --normalise-{0} "
+                      "cannot be false: start a run with --normalise-{0} true, or remove the wrapper",
+                      values));
+}
+
+}  // namespace
 
 std::string why_not_staggered(const RunConfiguration& c) {
   const EnvironmentInfo info = environment_of(c).info();
@@ -46,6 +57,8 @@ void validate_environment(const RunConfiguration& c) {
       fmt::format("{} spends a step on each reset, which {} cannot leave out because {}: make the vector environment "
                   "with autoreset_mode SameStep, or give --autoreset same-step if it restarts so already",
                   c.environment, c.algorithm(), why_not));
+  require_normalisation(info.needs_normalised_observations, c.network.normalise_observations, "observations");
+  require_normalisation(info.needs_normalised_rewards, c.network.normalise_rewards, "rewards");
   require(!info.image || !c.network.sde,
           "a convolutional network has no state-dependent exploration: give --sde false");
   if (c.network.device != Device::kCpu) {

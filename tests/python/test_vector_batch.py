@@ -1,5 +1,6 @@
 """A vector environment gives the learner the transitions of its members. PRL_DRAWS=1000 tries more of them."""
 
+import dataclasses
 import os
 import tempfile
 import types
@@ -13,6 +14,7 @@ from gymnasium.vector import AutoresetMode, SyncVectorEnv
 from prl.env_host import warn
 from prl.env_host.actions import head_of
 from prl.env_host.batch import Batch
+from prl.env_host.errors import ContractError
 from prl.env_host.setting import Setting
 from prl.env_host.shared_batch import RESET, RESET_STEP, STEP, TERMINATED
 from prl.env_host.vec_env import VecEnvAdapter
@@ -95,10 +97,12 @@ PLAIN = next(
 )
 
 
-@pytest.mark.parametrize("mode", [AutoresetMode.SAME_STEP, AutoresetMode.NEXT_STEP])
-def test_an_undeclared_autoreset_mode_is_found_or_warned_of(mode):
-    assert transitions(VectorBatch(HandMade(plain(mode)), SETTING, None)) == of_members(PLAIN)
-    assert [kind for kind, _ in warn.unsent] == [warn.Kind.UNKNOWN_AUTORESET] * (mode == AutoresetMode.NEXT_STEP)
+@pytest.mark.parametrize(("mode", "told"), [("SameStep", "same-step"), ("NextStep", "next-step")])
+def test_an_undeclared_autoreset_mode_must_be_given(mode, told):
+    vector = HandMade(plain(AutoresetMode(mode)))
+    with pytest.raises(ContractError, match="--autoreset"):
+        VectorBatch(vector, SETTING, None)
+    assert transitions(VectorBatch(vector, dataclasses.replace(SETTING, autoreset=told), None)) == of_members(PLAIN)
 
 
 def test_the_option_says_the_mode_where_nothing_gives_it_away():
@@ -111,10 +115,6 @@ def test_a_vec_env_of_stable_baselines_equals_its_members():
     vec_env = pytest.importorskip("stable_baselines3.common.vec_env")
     made = vec_env.DummyVecEnv([lambda: drawn_envs.single(PLAIN)] * COUNT)
     assert transitions(VectorBatch(VecEnvAdapter(made), SETTING, None)) == of_members(PLAIN)
-    (warning,) = VectorBatch(
-        VecEnvAdapter(vec_env.VecNormalize(made, norm_obs=False)), SETTING, None
-    ).description.warnings
-    assert "--normalise-rewards" in warning
 
 
 def test_a_wrapper_of_the_whole_batch_adds_to_the_last_info():
@@ -122,28 +122,6 @@ def test_a_wrapper_of_the_whole_batch_adds_to_the_last_info():
     for own in transitions(VectorBatch(envs, Setting(masks="auto", info_keys=("episode.l",)), None)):
         ends = [t + 1 for t, step in enumerate(own) if step[2]]
         assert ends and [own[t - 1][4] for t in ends] == [[length] for length in np.diff([0, *ends])]
-
-
-def test_statistics_inside_the_members_are_warned_of():
-    envs = SyncVectorEnv([lambda: gymnasium.wrappers.NormalizeObservation(gymnasium.make("CartPole-v1"))] * COUNT)
-    (warning,) = VectorBatch(envs, SETTING, None).description.warnings
-    assert "--normalise-observations" in warning
-
-
-@pytest.mark.parametrize("vector", [False, True])
-def test_a_mask_that_reset_lacks_is_warned_of(vector):
-    class Late(drawn_envs.Panel):
-        def step(self, action):
-            return *super().step(action)[:4], {"action_mask": np.ones(2)}
-
-    setting = Setting(watch_for_masks=True)
-    transitions(
-        VectorBatch(SyncVectorEnv([Late] * COUNT), setting, None)
-        if vector
-        else Batch([Late(), Late(), Late()], setting),
-        (),
-    )
-    assert [kind for kind, _ in warn.unsent] == [warn.Kind.LATE_MASK]
 
 
 class OnGpu:

@@ -112,10 +112,6 @@ class Herd:
         return observations, rewards, ended, dict.fromkeys(ended, False), {agent: {"k": agent} for agent in actions}
 
 
-def normalised(what):
-    return gymnasium.wrappers.TimeLimit(getattr(gymnasium.wrappers, f"Normalize{what}")(Sum()), 9)
-
-
 def make_env(length):
     return lambda: Sum(length=length)
 

@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 from gymnasium.spaces import Box
 
-from prl.env_host import inspection
+from prl.env_host import inspection, normalisers
 from prl.env_host.acting import StepAll
 from prl.env_host.actions import action_size, choices_of, head_of, reader_of
 from prl.env_host.description import Description
@@ -20,7 +20,7 @@ from prl.env_host.generator_watch import GeneratorWatch
 from prl.env_host.global_random import OnTrial, seeded_reset
 from prl.env_host.infos import EarlierInfoWatch, number_of
 from prl.env_host.inner_limit import InnerLimitWatch
-from prl.env_host.masks import LateMaskWatch, mask_in, mask_method
+from prl.env_host.masks import mask_in, mask_method, refuse_late_mask
 from prl.env_host.observations import Writer
 from prl.env_host.setting import Setting
 from prl.env_host.shared_batch import LAST_STEP, RESET, STEP, TERMINATED, TRUNCATED, Shape, SharedBatch
@@ -53,6 +53,7 @@ class Batch:
             if setting.ignored:
                 raise ContractError("--ignore-keys is for a single agent: wrap the PettingZoo environment instead")
             setting = replace(setting, masks="none", watch_for_masks=False)
+        raw = [normalisers.switch_off(each) for each in environments]
         self._mask_methods = [mask_method(each) if setting.masks != "none" else None for each in environments]
         self._found = found = inspection.Inspection(
             first,
@@ -60,6 +61,7 @@ class Batch:
             setting,
             lambda: seeded_reset(first, 0)[0],
             self._mask_methods[0],
+            raw[0],
         )
         self._fields = [
             found.make_fields(each, each.observation_space, found.images, setting.ignored, setting.order)
@@ -81,7 +83,7 @@ class Batch:
         self._inner_limit = InnerLimitWatch(first, setting.time_limit)
         self._info_keys = setting.info_keys
         self._earlier_infos = EarlierInfoWatch(setting.info_keys)
-        self._late_mask = LateMaskWatch(setting.watch_for_masks)
+        self._refuses_masks = setting.watch_for_masks
         # A world rescales the actions of its agents itself.
         own = setting.rescale and not isinstance(first, World)
         self._read_actions = reader_of([each.action_space for each in environments], own)
@@ -139,7 +141,7 @@ class Batch:
         while True:
             self._steps += 1
             try:
-                if step_all is None or self._late_mask.left:
+                if step_all is None:
                     self._run_commands(shared)
                 elif self._choice_list:
                     step_all(self._seeded, self._choice_list, True, self._result_taker, self._reset_taker)
@@ -205,8 +207,8 @@ class Batch:
         shared.ends[i] = end
         if self._found.masks is not None:
             self._write_mask(i, observation, info, end)
-        elif self._late_mask.left:
-            self._late_mask.after_step(info)
+        elif self._refuses_masks and info and not end:
+            refuse_late_mask(info)
         if self._earlier_infos.left:
             self._earlier_infos.see(i, info, bool(end))
         if end:
@@ -262,8 +264,8 @@ class Batch:
             self._writers[i](observation)
         if self._found.masks is not None:
             self._write_mask(i, observation, info, 0)
-        if self._late_mask.left:
-            self._late_mask.after_reset(info)
+        elif self._refuses_masks and info:
+            refuse_late_mask(info)
 
     def _write_mask(self, i: int, observation: Any, info: Any, end: int) -> None:
         if masks := self._found.masks:

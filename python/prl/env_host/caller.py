@@ -1,96 +1,104 @@
 """Hands a worker's fresh interpreter what the program that called prl.train has done since its imports.
 
-Environments that it registered are registered again. Variables that it changed are only named in a warning: one that an
-import fills with a port or a random generator must not be the same in all workers.
+Environments that it registered are registered again, and the variables of its modules and their classes get the values
+that they have there. Only a variable whose value differs is replaced, so that a worker keeps its own generators, open
+files and connections.
 """
 
 from __future__ import annotations
 
 import contextlib
 import dataclasses
-import hashlib
+import functools
+import importlib
 import io
 import os
 import pickle
-import re
 import sys
-import sysconfig
 from collections.abc import Iterator
+from enum import Enum
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from pathlib import Path
+from types import ModuleType
 from typing import Any
 
 from prl.env_host import script_names
+from prl.env_host.errors import ContractError
+from prl.env_host.fingerprint import Fingerprint, is_installed
 
 VARIABLE = "PRL_CALLER"
-_INSTALLED = (sysconfig.get_path("stdlib"), os.path.dirname(os.path.dirname(__file__)))
-_MOST_ITEMS, _DEEPEST = 1000, 3
+_MOST_BYTES = 16 << 20  # of one variable; every variable is written, since any may differ
+_adopted: list[ModuleType] = []
 
 
-def _shown(value: Any, depth: int = 0) -> str:
-    """A text for the value that is the same in every process."""
-    if isinstance(value, (str, bytes, int, float, type(None))):
-        return repr(value)
-    if depth > _DEEPEST or hasattr(value, "__qualname__"):
-        return str(getattr(value, "__qualname__", ""))
-    if type(value).__module__ == "numpy" and hasattr(value, "tobytes") and not value.dtype.hasobject:
-        return str(value) if value.size < 5 else f"array {hashlib.sha256(value.tobytes()).hexdigest()[:8]}"
-    if dataclasses.is_dataclass(value) or type(value).__name__.endswith(("Namespace", "Config")):
-        value = vars(value)
-    if isinstance(value, (list, tuple, dict)) and len(value) <= _MOST_ITEMS:
-        items = value.items() if isinstance(value, dict) else value
-        return f"[{', '.join(_shown(item, depth + 1) for item in items)}]"
-    return type(value).__name__
+class _LimitedFile(io.BytesIO):
+    def write(self, data: Any) -> int:
+        if self.tell() + memoryview(data).nbytes > _MOST_BYTES:
+            raise OverflowError
+        return super().write(data)
 
 
-def is_installed(file: str) -> bool:
-    return file.startswith(_INSTALLED) or re.search(r"/(site|dist)-packages/", file) is not None
+def _pickled(value: Any) -> bytes | None:
+    with contextlib.suppress(Exception), _LimitedFile() as file:  # an object's own __reduce__ may raise anything
+        import cloudpickle
+
+        cloudpickle.dump(value, file, 4)
+        return file.getvalue()
+    return None
 
 
-def _variables() -> Iterator[tuple[tuple[str, str], Any]]:
-    """The variables of the user's own modules and their classes, keyed by file and name."""
+def _users_modules() -> Iterator[tuple[str, ModuleType]]:
+    """The modules that are not installed, each with its file."""
     for module in list(sys.modules.values()):
-        names = getattr(module, "__dict__", {})
-        file = names.get("__file__")
-        if not isinstance(file, str) or is_installed(file):
-            continue
-        file = os.path.realpath(file)
-        for name, value in list(names.items()):
-            yield (file, name), value
-            if isinstance(value, type) and value.__module__ == names.get("__name__"):
-                yield from (((file, f"{name}.{inner}"), one) for inner, one in vars(value).items())
+        file = getattr(module, "__dict__", {}).get("__file__")
+        if isinstance(file, str) and not is_installed(file):
+            yield os.path.realpath(file), module
 
 
-def _state(environment: str) -> dict[tuple[str, str], str]:
-    state = {}
-    for key, value in _variables():
-        with contextlib.suppress(Exception):  # any object may be there
-            if not key[1].endswith("__"):
-                state[key] = _shown(value)
-    if spec := _registry().get(environment.removeprefix("gym:")):
-        maker = str(getattr(spec.entry_point, "__qualname__", spec.entry_point)).rpartition(":")[2]
-        state["gymnasium", f"spec({spec.id!r})"] = _shown([spec.max_episode_steps, spec.kwargs, maker])
-    return state
+def _variables(module: ModuleType) -> dict[str, Any]:
+    """The variables of the module, and as CLASS.NAME those of its classes."""
+    variables = {}
+    for name, value in list(vars(module).items()):
+        variables[name] = value
+        if issubclass(type(value), type) and value.__module__ == module.__name__ and not issubclass(value, Enum):
+            variables.update({f"{name}.{inner}": one for inner, one in vars(value).items()})
+    return {name: value for name, value in variables.items() if not name.endswith("__")}
 
 
 def _registry() -> Any:
     return getattr(sys.modules.get("gymnasium"), "registry", {})
 
 
+def _digest_of_spec(spec: Any) -> bytes:
+    maker = str(getattr(spec.entry_point, "__qualname__", spec.entry_point)).rpartition(":")[2]
+    return Fingerprint([spec.max_episode_steps, spec.kwargs, maker]).digest
+
+
 def write(environment: str, path: str) -> None:
     specs = {}
     for name, spec in _registry().items():
+        module_name, _, attribute = str(spec.entry_point).partition(":")
+        maker = getattr(sys.modules["__main__"], attribute, None) if module_name == "__main__" else spec.entry_point
         with contextlib.suppress(Exception):  # one that cannot be sent stays unknown to the workers
             import cloudpickle
 
-            module, _, attribute = str(spec.entry_point).partition(":")
-            maker = getattr(sys.modules["__main__"], attribute) if module == "__main__" else spec.entry_point
-            specs[name] = cloudpickle.dumps(dataclasses.replace(spec, entry_point=maker))
+            specs[name] = _digest_of_spec(spec), cloudpickle.dumps(dataclasses.replace(spec, entry_point=maker))
+    modules: dict[str, dict[str, tuple[bytes, bytes | None]]] = {}
+    for file, module in _users_modules():
+        # The workers import the running script only if the environment's name leads to it.
+        if module is sys.modules["__main__"] and Path(file).stem not in environment:
+            continue
+        modules[file] = {}
+        for name, value in _variables(module).items():
+            fingerprint = Fingerprint(value)
+            modules[file][name] = fingerprint.digest, _pickled(value) if fingerprint.is_complete else None
     folders = [os.path.abspath(folder) for folder in sys.path]
-    with open(path, "wb") as file:
-        pickle.dump(
-            {"state": _state(environment), "specs": specs, "path": folders, "python": sys.version_info[:2]}, file, 4
-        )
+    written = {"env": environment, "modules": modules, "specs": specs, "path": folders, "python": sys.version_info[:2]}
+    with open(path, "wb") as output:
+        pickle.dump(written, output, 4)
 
 
+@functools.cache
 def _read() -> dict[str, Any]:
     """What the caller wrote, or an empty dictionary if prl was run from the command line or on another host."""
     with contextlib.suppress(OSError), open(os.environ.get(VARIABLE, ""), "rb") as file:
@@ -98,27 +106,122 @@ def _read() -> dict[str, Any]:
     return {}
 
 
+def _load(data: bytes | None) -> Any:
+    # cloudpickle stores bytecode, which only the same version of Python can run.
+    if data is None or (_read()["python"] != sys.version_info[:2] and b"cloudpickle" in data):
+        raise pickle.UnpicklingError
+    sys.path += [folder for folder in _read()["path"] if folder not in sys.path]
+    return script_names.load(io.BytesIO(data))
+
+
 def register_missing() -> bool:
     """Registers the caller's environments that this interpreter does not know, and returns whether there were any."""
     import gymnasium
 
-    caller, known = _read(), len(gymnasium.registry)
-    if caller.get("python") != sys.version_info[:2]:
+    known = len(gymnasium.registry)
+    if _read().get("python") != sys.version_info[:2]:
         return False
-    sys.path += [folder for folder in caller["path"] if folder not in sys.path]
-    for name, spec in caller["specs"].items():
+    for name, (_, spec) in _read()["specs"].items():
         with contextlib.suppress(Exception):  # its module may not be installed here
             if name not in gymnasium.registry:
-                gymnasium.registry[name] = script_names.load(io.BytesIO(spec))
+                gymnasium.registry[name] = _load(spec)
     return len(gymnasium.registry) > known
 
 
+def _assign(module: ModuleType, name: str, value: Any) -> None:
+    class_name, _, attribute = name.rpartition(".")
+    holder = vars(module)[class_name] if class_name else module
+    old = vars(holder).get(attribute)
+    # A container is changed in place, since default arguments and other modules may refer to it too.
+    same_type = type(old).__qualname__ == type(value).__qualname__
+    if same_type and isinstance(old, list):
+        old[:] = value
+    elif same_type and isinstance(old, (dict, set)):
+        old.clear()
+        old.update(value)
+    elif same_type and hasattr(old, "__dict__") and not callable(old) and Fingerprint.has_fields(old):
+        vars(old).clear()
+        vars(old).update(vars(value))
+    else:
+        setattr(holder, attribute, value)
+
+
+def _differences(file: str, module: ModuleType) -> dict[str, bytes | None]:
+    """The caller's pickled values of the variables that differ in this interpreter."""
+    own = _variables(module)
+    return {
+        name: data
+        for name, (digest, data) in _read()["modules"][file].items()
+        # A script defines more variables when it runs than when it is imported, and those may be anything.
+        if (Fingerprint(own[name]).digest != digest if name in own else data is not None)
+    }
+
+
+def _adopt_imported() -> None:
+    modules = [one for one in _users_modules() if one[0] in _read()["modules"] and one[1] not in _adopted]
+    _adopted.extend(module for _, module in modules)
+    changed = False
+    for file, module in modules:
+        for name, data in _differences(file, module).items():
+            changed = True
+            with contextlib.suppress(Exception):  # it is refused below
+                _assign(module, name, _load(data))
+    for file, module in modules if changed else ():
+        if names := _differences(file, module).keys() & _variables(module).keys():
+            raise ContractError(
+                f"{module.__name__}.{min(names)} has another value in your program than after a new import, and cannot "
+                "be sent to the workers: pass it in env_arg, or set it in the module or in a factory"
+            )
+    for name, (digest, data) in _read()["specs"].items():
+        if name in _registry() and _digest_of_spec(_registry()[name]) != digest:
+            with contextlib.suppress(Exception):
+                _registry()[name] = _load(data)
+            if _read()["env"].endswith(f":{name}") and _digest_of_spec(_registry()[name]) != digest:
+                raise ContractError(f"the new registration of {name} cannot be sent to the workers: give env_arg")
+
+
+class _Importer(SourceFileLoader):
+    """Adopts the caller's values when an import of the user's modules is complete, as the caller changed them then."""
+
+    depth = 0
+
+    @staticmethod
+    def find_spec(name: str, path: Any = None, target: Any = None) -> ModuleSpec | None:
+        spec = PathFinder.find_spec(name, path, target)
+        if spec is None or type(spec.loader) is not SourceFileLoader:
+            return None
+        if os.path.realpath(spec.loader.path) not in _read()["modules"]:
+            return None
+        spec.loader = _Importer(name, spec.loader.path)
+        return spec
+
+    def exec_module(self, module: ModuleType) -> None:
+        with _importing():
+            super().exec_module(module)
+
+
+@contextlib.contextmanager
+def _importing() -> Iterator[None]:
+    _Importer.depth += 1
+    try:
+        yield
+    finally:
+        _Importer.depth -= 1
+    if _Importer.depth == 0:
+        _adopt_imported()
+
+
+def adopt() -> None:
+    """Gives the modules that have been imported, and those that will be, the caller's variables and registrations."""
+    if not _read():
+        return
+    if _Importer not in sys.meta_path:
+        sys.meta_path.insert(sys.meta_path.index(PathFinder), _Importer)
+    kind, *module_names, _ = _read()["env"].split(":")
+    with _importing():
+        if kind == "gym" and module_names:
+            importlib.import_module(module_names[0])  # it registers the environment
+
+
 def warnings(environment: str) -> tuple[str, ...]:
-    theirs = _read().get("state")
-    changed = [
-        f"{os.path.basename(file).removesuffix('.py')}.{name} is {theirs[file, name]:.40} in your program and {own:.40}"
-        for (file, name), own in (_state(environment) if theirs else {}).items()
-        if theirs and theirs.get((file, name), own) != own
-    ]
-    remedy = "in the workers, which import their modules anew: pass what matters as env_arg"
-    return tuple(" ".join(f"{one} {remedy}".split()) for one in changed[:3])
+    return ()

@@ -34,6 +34,9 @@ class Description:
     reset_steps: bool = False
     table_states: int = 0
     agent_names: tuple[str, ...] = ()
+    # prl normalises these in place of wrappers that were switched off.
+    normalise_observations: bool = False
+    normalise_rewards: bool = False
 
     def __str__(self) -> str:
         kind, head = head_of(self.action_space)
@@ -48,10 +51,11 @@ class Description:
             bounds = [-1.0, 1.0] * sum(head)
         further = [(int(each.channels_last), len(each.shape), *each.shape) for each in self.further_images]
         switches = map(int, (self.reset_steps, self.vectorised, self.nested))
+        normalised = map(int, (self.normalise_observations, self.normalise_rewards))
         names = "".join("\t" + " ".join(name.split()) for name in self.agent_names)
         lines = (
             (size, self.time_limit, kind, *head, "agents", self.agents, *bounds),
-            (int(self.truncates_anywhere), int(self.clip_rewards), *image),
+            (int(self.truncates_anywhere), int(self.clip_rewards), *normalised, *image),
             (f"Python {platform.python_version()}, Gymnasium {gymnasium.__version__}{self.software}",),
             (json_of(self.action_space),),
             (self.mask_source, self.images_choice, *switches, *itertools.chain(*further), *filter(None, [names])),

@@ -132,8 +132,11 @@ class Fields:
         self.images = [part.image for part in self.parts if part.image]
         self.nested = bool(self.images and self.parts[0].path)
 
-    def json(self) -> str:
+    def json(self, replaces_wrapper: bool = False) -> str:
+        """`replaces_wrapper` says that prl normalises observations in place of a wrapper."""
         described = [part.json() for part in self.parts]
+        if replaces_wrapper:
+            described[0]["replaces_wrapper"] = True
         for index, part in enumerate(self.parts):
             # A user's module gets the entries in the order of the space.
             place = self._paths_of_space.index(part.path)

@@ -1,10 +1,10 @@
-"""Decides what prl takes of an environment, single or vector: its fields and its masks."""
+"""Decides what prl takes of an environment, single or vector: its fields, its masks and what to normalise."""
 
 from __future__ import annotations
 
 import contextlib
 import dataclasses
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import Any
 
 from prl.env_host.actions import head_of
@@ -12,9 +12,9 @@ from prl.env_host.description import Description
 from prl.env_host.errors import ContractError
 from prl.env_host.fields import Fields, choose_images, has_small_images
 from prl.env_host.masks import MaskWriter, find_masks
+from prl.env_host.normalisers import OBSERVATION, REWARD
 from prl.env_host.setting import Setting
 from prl.env_host.states import StateFields, count_states
-from prl.env_host.warn import wrapper_warnings
 
 # Indices are passed as float32, which holds integers exactly up to this size.
 LARGEST_SIZE = 2**24
@@ -22,7 +22,10 @@ LARGEST_INT = 2**31 - 1
 
 
 class Inspection:
-    """Finds an environment's fields and masks. It calls `reset` only if an `auto` setting needs an observation."""
+    """Finds an environment's fields and masks. It calls `reset` only if an `auto` setting needs an observation.
+
+    `raw` is what normalisers.switch_off() has returned.
+    """
 
     def __init__(
         self,
@@ -31,6 +34,7 @@ class Inspection:
         setting: Setting,
         reset: Callable[[], Any],
         mask_method: Callable[[], Any] | None,
+        raw: Collection[str],
     ) -> None:
         observed, actions = spaces
         kind, head = head_of(actions)
@@ -42,9 +46,9 @@ class Inspection:
             # The run's own first reset reports what is wrong.
             with contextlib.suppress(Exception):
                 observation, info = reset()
-        self.mask_source, warning = setting.masks, ""
+        self.mask_source = setting.masks
         if setting.masks == "auto":
-            self.mask_source, warning = find_masks(actions, mask_method, observation, info)
+            self.mask_source = find_masks(actions, mask_method, observation, info)
         self.masks = None if self.mask_source == "none" else MaskWriter(actions, self.mask_source)
         self.images = choose_images(observed, setting.ignored, setting.images, observation)
         self.fields = self.make_fields(environment, observed, self.images, setting.ignored, setting.order)
@@ -59,13 +63,14 @@ class Inspection:
             actions,
             next(iter(self.fields.images), None),
             rescaled=setting.rescale,
-            warnings=(*wrapper_warnings(environment), *filter(None, [warning])),
             mask_source=self.mask_source,
             images_choice=self.images,
             further_images=tuple(self.fields.images[1:]),
             nested=self.fields.nested,
-            parts=self.fields.json(),
+            parts=self.fields.json(OBSERVATION in raw),
             table_states=states,
+            normalise_observations=OBSERVATION in raw,
+            normalise_rewards=REWARD in raw and not setting.table,
         )
 
     def description(self, **changes: Any) -> Description:

@@ -12,10 +12,10 @@ from numpy.typing import NDArray
 from prl.env_host.actions import head_of
 from prl.env_host.attributes import own_attribute
 from prl.env_host.errors import ContractError
-from prl.env_host.warn import Kind, warn
 from prl.observation_parts import MASK_KEYS, flat_mask
 
 SOURCES = {"method": "action_masks()", "observation": "the observation", "info": "info"}
+_IGNORE = "or give --action-masks false"
 
 
 def mask_method(environment: Any) -> Callable[[], Any] | None:
@@ -38,6 +38,12 @@ def mask_in(entries: Any) -> Any:
     return None
 
 
+def require_binary(mask: NDArray[Any], name: str) -> None:
+    # An additive mask has 0 for a legal action, so taking every other number for 1 would invert it.
+    if np.count_nonzero(mask) != np.count_nonzero(mask == 1):
+        raise ContractError(f"{name} has other values than 0 and 1: give 1 for a legal action and 0 for any other")
+
+
 class MaskWriter:
     def __init__(self, action_space: Any, source: str) -> None:
         _, counts = head_of(action_space)
@@ -48,13 +54,15 @@ class MaskWriter:
 
     def flat(self, mask: Any) -> NDArray[Any]:
         if mask is None:
-            raise ContractError(f"{self._name} is missing: give it in every step, or give --action-masks false")
+            raise ContractError(f"{self._name} is missing: give it after every reset and step, {_IGNORE}")
         try:
             flat = flat_mask(mask, self._keys)
         except (TypeError, ValueError, LookupError):
             flat = np.empty(0)
         if flat.shape != (self.size,) or flat.dtype.kind not in "biuf":
-            raise ContractError(f"{self._name} does not have {self.size} numbers, one for each choice of an action")
+            raise ContractError(f"{self._name} needs {self.size} numbers, one for each choice: correct it, {_IGNORE}")
+        if flat.dtype.kind != "b":
+            require_binary(flat, self._name)
         return flat
 
     def write(self, mask: Any, row: NDArray[np.float32], ended: bool) -> None:
@@ -65,49 +73,44 @@ class MaskWriter:
         row[:] = self.flat(mask)
         if np.count_nonzero(row) if len(self._starts) == 1 else np.logical_or.reduceat(row, self._starts).all():
             return
+        if not ended:
+            raise ContractError(
+                f"{self._name} has only zeros for an action, so no choice is legal: give 1 for a choice, such as "
+                f"one that does nothing, end the episode in that step, {_IGNORE}"
+            )
         for part in np.split(row, self._starts[1:]):
             if not part.any():
                 part.fill(1)
-        if not ended:
-            warn(Kind.EMPTY_MASK, f"{self._name} allowed no action, so prl allowed all: end the episode in that step")
 
 
-class LateMaskWatch:
-    """Notices a mask that steps give and resets do not, in the first steps of a run."""
-
-    def __init__(self, watch: bool) -> None:
-        self.left = 1000 * watch
-
-    def after_reset(self, info: Any) -> None:
-        if self.left and mask_in(info) is not None:
-            self.left = 0  # find_masks() has said why it is of no use
-
-    def after_step(self, info: Any) -> None:
-        self.left = max(0, self.left - 1)
-        if self.left and mask_in(info) is not None:
-            warn(
-                Kind.LATE_MASK,
-                "step() gives an action mask in its info and reset() does not, so prl takes illegal actions too: "
-                "return it from reset() as well, or give --action-masks false",
-            )
+def refuse_late_mask(info: Any) -> None:
+    """Checks an info of an environment whose first reset gave no mask. Its earlier actions may have been illegal."""
+    if mask_in(info) is not None:
+        raise ContractError(
+            "its info has an action mask, and that of its first reset() had none, so prl cannot know the legal actions "
+            f"of every step: return the mask from every reset() and step(), {_IGNORE}"
+        )
 
 
-def find_masks(action_space: Any, method: Callable[[], Any] | None, observation: Any, info: Any) -> tuple[str, str]:
-    """The source of masks after a reset, and a warning if the only ones are of no use."""
-    warning = ""
+def find_masks(action_space: Any, method: Callable[[], Any] | None, observation: Any, info: Any) -> str:
+    """The first source that has a usable mask after a reset. Raises ContractError if there are only unusable ones."""
     if head_of(action_space)[0] == "box":
-        return "none", warning
-    for source in SOURCES:
+        return "none"
+    if method and observation is None:
+        return "method"  # the reset has failed, which the run's own first reset reports
+    errors = []
+    for source, entries in zip(SOURCES, (method, mask_in(observation), mask_in(info))):
+        if entries is None:
+            continue
+        writer = MaskWriter(action_space, source)
         try:
-            mask = method and method() if source == "method" else mask_in(info if source == "info" else observation)
-            if mask is None:
-                continue
-            if np.isin(MaskWriter(action_space, source).flat(mask), (0, 1)).all():
-                return source, ""
-            reason = f"the action mask of {SOURCES[source]} has other values than 0 and 1"
+            writer.write(entries() if source == "method" else entries, np.empty(writer.size, np.float32), False)
         except ContractError as error:
-            reason = str(error)
+            errors.append(error)
         except Exception as error:
-            reason = f"action_masks() raised {type(error).__name__}"
-        warning = warning or f"{reason}, so prl takes illegal actions too: correct it, or give --action-masks false"
-    return "none", warning
+            errors.append(ContractError(f"action_masks() raised {error!r} after a reset: correct it, {_IGNORE}"))
+        else:
+            return source
+    if errors:
+        raise errors[0]
+    return "none"

@@ -14,7 +14,7 @@ from importlib.machinery import PathFinder
 from types import ModuleType
 from typing import SupportsIndex
 
-from prl.env_host.caller import is_installed
+from prl.env_host.fingerprint import is_installed
 
 
 def users_modules() -> dict[str, str]:

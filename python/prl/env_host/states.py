@@ -115,8 +115,8 @@ class StateFields(Fields):
         self.size = min(self.size, 1)
         self.space = space
 
-    def json(self) -> str:
-        described = json.loads(super().json())
+    def json(self, replaces_wrapper: bool = False) -> str:
+        described = json.loads(super().json(replaces_wrapper))
         for entry, part in zip(described, self.parts):
             if _is_integer_box(part.path, part.space):
                 digits = _digits_of(part.path, part.space)

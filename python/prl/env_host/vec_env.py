@@ -25,8 +25,8 @@ class VecEnvAdapter:
     def call(self, name: str) -> Any:
         return self.venv.env_method(name)
 
-    def get_attr(self, name: str) -> Any:
-        return self.venv.unwrapped.get_attr(name)
+    def set_attr(self, name: str, value: Any) -> None:
+        self.venv.unwrapped.set_attr(name, value)
 
     def reset(self, *, seed: int) -> tuple[Any, Any]:
         self.venv.seed(seed)

@@ -14,13 +14,14 @@ import numpy as np
 from gymnasium import spaces
 from numpy.typing import NDArray
 
+from prl.env_host import normalisers
 from prl.env_host.actions import action_size, batch_reader_of
 from prl.env_host.errors import ContractError
 from prl.env_host.fields import Part, Path, name_of, required_entry
 from prl.env_host.generator_watch import GeneratorWatch
 from prl.env_host.infos import EarlierInfoWatch, number_of
 from prl.env_host.inspection import LARGEST_INT, Inspection
-from prl.env_host.masks import LateMaskWatch, mask_in, mask_method
+from prl.env_host.masks import mask_in, mask_method, refuse_late_mask
 from prl.env_host.members import Splitter, member
 from prl.env_host.observations import LARGEST_USABLE, Writer, writer_of
 from prl.env_host.setting import Setting
@@ -38,7 +39,7 @@ from prl.env_host.shared_batch import (
 from prl.env_host.states import StateFields
 from prl.env_host.tensors import holds_tensor, on_host
 from prl.env_host.vec_env import VecEnvAdapter
-from prl.env_host.warn import Kind, layers_of, warn, wrapper_warnings
+from prl.env_host.warn import Kind, layers_of, warn
 from prl.observation_parts import MASK_KEYS
 
 UNSEEDED = (
@@ -48,8 +49,6 @@ UNSEEDED = (
 _BOOL = np.dtype(bool)
 _FINAL_KEYS = ("final_obs", "final_observation", "terminal_observation")
 _MODES = {"auto": None, "next-step": "NextStep", "same-step": "SameStep"}
-# The attribute by which a member's wrapper is known, also in another process.
-_STATISTICS = {"NormalizeObservation": "obs_rms", "NormalizeReward": "return_rms"}
 
 
 def _bytes_of(flags: Any) -> int:
@@ -109,18 +108,24 @@ class VectorBatch:
         )
         self._remake = remake if self._is_pool else None
         self._told = _MODES[setting.autoreset]
-        declared = self._told or _declared_mode(vector) or ("NextStep" if self._is_pool else None)
-        self._mode_known, mode = declared is not None, declared or "NextStep"
+        self._steps_members = isinstance(
+            vector.unwrapped, (gymnasium.vector.SyncVectorEnv, gymnasium.vector.AsyncVectorEnv)
+        )
+        # EnvPool, and Gymnasium 1.0's own classes, have only this mode and do not declare it.
+        mode = self._told or _declared_mode(vector) or ("NextStep" if self._is_pool or self._steps_members else None)
+        if mode is None:
+            raise ContractError(
+                "it is a vector environment without metadata['autoreset_mode']: give --autoreset same-step if it "
+                "restarts within an episode's last step, or --autoreset next-step if the step after that only resets"
+            )
         if mode not in ("NextStep", "SameStep") or gymnasium.__version__.startswith("0."):
             raise ContractError("a vector environment needs Gymnasium 1, and autoreset_mode NextStep or SameStep")
         if self._is_pool and vector.unwrapped.config["batch_size"] not in (0, vector.num_envs):
             raise ContractError("it is an asynchronous EnvPool: omit batch_size, and give prl --schedule async")
         self._next_step = mode == "NextStep"
-        self._steps_members = isinstance(
-            vector.unwrapped, (gymnasium.vector.SyncVectorEnv, gymnasium.vector.AsyncVectorEnv)
-        )
+        raw = self._switch_off_normalisers()
         self._split = Splitter(vector.single_observation_space, vector.num_envs)
-        self._late_mask = LateMaskWatch(setting.watch_for_masks)
+        self._refuses_masks = setting.watch_for_masks
         self._earlier_infos = EarlierInfoWatch(setting.info_keys)
         members = getattr(layers_of(vector)[-1], "envs", None)
         watched = members if isinstance(members, list) else [vector]
@@ -135,6 +140,7 @@ class VectorBatch:
             setting,
             self._first_of_one,
             method and (lambda: member(on_host(method()), 0)),
+            raw,
         )
         self._method = method
         self._read_actions = batch_reader_of(actions, vector.num_envs, setting.rescale)
@@ -143,15 +149,8 @@ class VectorBatch:
             self._split_masks = Splitter(
                 next(observed[key] for key in MASK_KEYS if key in observed.spaces), vector.num_envs
             )
-        inner = [name for name, mark in _STATISTICS.items() if self._members_have(mark)]
-        updated = not self._members_have("update_running_mean") or vector.unwrapped.get_attr("update_running_mean")[0]
-        unseeded = [UNSEEDED] * (self._is_pool and not remake)
-        # The replay check must freeze the members' statistics, and cannot reach them in other processes.
-        freezable = isinstance(members, list) and self._members_have("update_running_mean")
-        self.can_replay = not unseeded and (freezable or not inner * updated)
-        warnings = tuple(
-            dict.fromkeys([*found.description().warnings, *wrapper_warnings(None, inner * updated), *unseeded])
-        )
+        self.can_replay = not self._is_pool or remake is not None
+        warnings = () if self.can_replay else (UNSEEDED,)
         self.description = found.description(vectorised=True, reset_steps=self._next_step, warnings=warnings)
 
     def close(self) -> None:
@@ -163,6 +162,20 @@ class VectorBatch:
             return inner.members_have(name)
         # A call that fails would end the workers of an AsyncVectorEnv.
         return self._steps_members and bool(inner.call("has_wrapper_attr", name)[0])
+
+    def _switch_off_normalisers(self) -> set[str]:
+        members = getattr(layers_of(self._vector)[-1], "envs", None)
+        results: list[Any] = []
+        if isinstance(members, list):
+            results = [normalisers.switch_off(each) for each in members]
+        elif any(map(self._members_have, normalisers.STATISTICS.values())):
+            name = "switch_off_normalisers"
+            self._vector.unwrapped.set_attr(name, normalisers.switch_off_in_worker)
+            results = self._vector.unwrapped.call(name)
+        for result in results:
+            if isinstance(result, ContractError):
+                raise result
+        return normalisers.switch_off(self._vector, set().union(*results))
 
     def _mask_method(self) -> Callable[[], Any] | None:
         if method := mask_method(self._vector):
@@ -216,6 +229,7 @@ class VectorBatch:
         if self._remake:
             self._vector.close()
             self._vector = self._remake([seed % LARGEST_INT for seed in seeds])
+            self._switch_off_normalisers()
             self._method = self._mask_method()
         result = self._vector.reset(seed=None if self._is_pool else seeds if self._steps_members else seeds[0])
         # Searching every step's results for tensors would slow the other environments.
@@ -225,7 +239,6 @@ class VectorBatch:
         self._terminated = 0
         for i in range(len(seeds)):
             self._earlier_infos.restart(i)
-        self._late_mask.after_reset(member(info, 0))
         self._observe(shared, observations, info, ())
 
     def _observe(self, shared: SharedBatch, observations: Any, info: Any, ended: Sequence[int]) -> None:
@@ -239,6 +252,9 @@ class VectorBatch:
                 except ContractError:
                     if not self._is_terminal(i):
                         raise
+        elif self._refuses_masks:
+            for own in info if isinstance(info, (list, tuple)) else (info,):
+                refuse_late_mask(own)
 
     def _masks(self, observations: Any, info: Any) -> Sequence[Any]:
         members = range(self._vector.num_envs)
@@ -251,16 +267,6 @@ class VectorBatch:
             info = {key: info[key] for name in MASK_KEYS for key in (name, f"_{name}") if key in info}
         return [mask_in(member(info, i)) for i in members]
 
-    def _learn_mode(self, info: Any) -> None:
-        """Infers the autoreset mode from the first episode's end: only a same-step reset leaves a final observation."""
-        self._mode_known, self._next_step = True, _final_key(info) is None
-        if self._next_step:
-            warn(
-                Kind.UNKNOWN_AUTORESET,
-                "the vector environment declares no autoreset_mode, so prl drops the step after each episode as its "
-                "reset: give --autoreset same-step if it restarts within the last step, or else next-step",
-            )
-
     def _step(self, shared: SharedBatch, plain: bool) -> None:
         result = self._vector.step(self._read_actions(shared.actions))
         observations, rewards, terminated, truncated, info = on_host(result) if self._gives_tensors else result
@@ -271,10 +277,6 @@ class VectorBatch:
         shared.ends[:] = flags.to_bytes(len(self._ends), "little")
         self._terminated = stopped
         any_end = stopped | cut_off
-        if any_end and not self._mode_known:
-            self._learn_mode(member(info, int(np.argmax(np.logical_or(terminated, truncated)))))
-        if self._late_mask.left:
-            self._late_mask.after_step(info if isinstance(info, Mapping) else member(info, 0))
         in_detail = self._found.masks or self._info_keys or self._found.fields.images or not self._next_step
         ended = np.flatnonzero(np.logical_or(terminated, truncated)).tolist() if any_end and in_detail else []
         if ended and self._told == "SameStep":
@@ -319,7 +321,7 @@ class VectorBatch:
             if not self._told:
                 raise ContractError("its autoreset_mode is SameStep, but an episode ended without info['final_obs']")
             warn(
-                Kind.UNKNOWN_AUTORESET,
+                Kind.NO_FINAL_OBSERVATION,
                 "a truncation has no info['final_obs'], so prl bootstraps from the step before it",
             )
             return

@@ -15,12 +15,14 @@ from prl.env_host.agent_watch import AgentWatch
 from prl.env_host.errors import ContractError
 from prl.env_host.fields import Fields
 from prl.env_host.infos import AgentInfos
+from prl.env_host.masks import mask_in, require_binary
 from prl.env_host.observations import LARGEST_USABLE, flat_size
 from prl.env_host.shared_batch import TERMINATED, TRUNCATED
 from prl.env_host.warn import Kind, warn
 from prl.errors import MEASURE_OWN_TRAINER
 
 REWARD, END, ACTIVE = -3, -2, -1
+DEPARTED = 2  # in ACTIVE
 MASK = padding.MASK
 TURN_BASED = f"prl does not train turn-based games: {MEASURE_OWN_TRAINER}"
 
@@ -33,7 +35,11 @@ def scalar_reward(reward: Any) -> float:
 
 
 class World:
-    """All agents as one environment. Masks come from an observation's `action_mask`, or else from the agent's info."""
+    """All agents as one environment. Masks come from an observation's `action_mask`, or else from the agent's info.
+
+    The learner adds a departed agent's rewards to its last step. Once the world has paid such a reward, agents that
+    leave stay in the rollout until the episode ends, so that rewards after the rollout's end are bootstrapped.
+    """
 
     def __init__(self, environment: Any, rescale: bool = False, order: Sequence[Any] = ()) -> None:
         if hasattr(environment, "agent_iter"):
@@ -66,6 +72,9 @@ class World:
         self._active: list[int] = []
         self._done: set[Any] = set()  # agents that have ended and are still listed
         self._last_infos: dict[Any, Any] = {}
+        self._pays_departed = False
+        self._have_acted: set[int] = set()  # in this episode
+        self._departed: dict[int, NDArray[np.float32]] = {}  # those that stay in the rollout, with their observations
         clips = environment is not self.unwrapped and isinstance(self.agent_actions, spaces.Box) and not rescale
         own_boxes = [self.unwrapped.action_space(agent) for agent in self.agents] if clips else []
         self._watch = AgentWatch(self.agents, own_boxes)
@@ -81,6 +90,8 @@ class World:
         # The reader is made here, since the action space has not been checked before the first reset.
         self._read_actions = self._read_actions or reader_of([self.agent_actions] * len(self.agents), self._rescale)
         self._done, self._last_infos = set(), {}
+        self._have_acted.clear()
+        self._departed.clear()
         observations, infos = self._environment.reset(seed=seed)
         self._slots.fill(0)
         self._observe(observations, infos, [])
@@ -95,6 +106,9 @@ class World:
         result = self._environment.step({self.agents[i]: actions[i] for i in acted})
         observations, rewards, terminations, truncations, infos = result
         observations = observations or {}  # the last step may give None
+        self._have_acted.update(acted)
+        if self._pays_departed:
+            self._departed.update({i: self._slots[i, : self.agent_observation_size].copy() for i in acted})
         self._slots.fill(0)
         present, ended = set(self._environment.agents), set()
         for i in acted:
@@ -123,6 +137,8 @@ class World:
         reward = float(self._slots[:, REWARD].mean())
         if len(acted) < len(self.agents):
             reward += self._reward_of_others(rewards, acted) / len(self.agents)
+        if self._departed:
+            self._keep_departed(observations, acted)
         self._last_infos.update(infos or {})
         return self._slots, reward, False, not self._active, AgentInfos(self._last_infos.values())
 
@@ -130,14 +146,28 @@ class World:
         others = [agent for i, agent in enumerate(self.agents) if i not in acted and agent in rewards]
         paid = {agent: reward for agent in others if (reward := scalar_reward(rewards[agent]))}
         for agent, reward in paid.items():
-            self._slots[self.agents.index(agent), REWARD] = reward  # only evaluations read it
-        if paid:
-            warn(
-                Kind.DEAD_AGENT_REWARD,
-                f"agent {next(iter(paid))!r} got a reward in a step in which it did not act; returns count it, but "
-                "nothing is learned from it: pay an agent by its last step, or keep it until the episode ends",
-            )
+            i = self.agents.index(agent)
+            self._slots[i, REWARD] = reward
+            if i in self._have_acted:
+                self._pays_departed = True
         return sum(paid.values())
+
+    def _keep_departed(self, observations: Mapping[Any, Any], acted: list[int]) -> None:
+        """Lets each agent that has left repeat its last observation. Its actions do not reach the world."""
+        last_end = TRUNCATED if self.truncated_an_agent() else TERMINATED
+        for i, kept in self._departed.items():
+            slot = self._slots[i]
+            if i in acted and self.agents[i] in observations:
+                kept[:] = slot[: len(kept)]
+            if slot[ACTIVE] or (i in acted and not self._active):
+                continue
+            slot[: len(kept)] = kept
+            if self._active:
+                slot[END] = 0
+                slot[ACTIVE] = DEPARTED
+                self._masks[i, 1:] = 0  # a single choice gives the policy no gradient
+            else:
+                slot[END] = last_end
 
     def _observe(self, observations: Mapping[Any, Any], infos: Mapping[Any, Any], acted: list[int]) -> None:
         present = set(self._environment.agents) - self._done
@@ -155,8 +185,8 @@ class World:
                 continue
             self._writers[i](observations[agent])
             source = observations[agent] if self._mask_in_observation else (infos or {}).get(agent) or {}
-            if active and source.get(MASK) is not None:
-                self._write_mask(i, np.asarray(source[MASK]))
+            if active and (mask := mask_in(source)) is not None:
+                self._write_mask(i, np.asarray(mask))
 
     def _write_terminal(self, i: int, observation: Any) -> None:
         """A terminal observation may be anything. MAPPO's critic sees it, so an unusable one becomes zeros."""
@@ -177,4 +207,5 @@ class World:
                 f"{name} masks every action: an agent that is in the world needs one; if it waits for its turn, "
                 + TURN_BASED
             )
-        self._masks[i] = mask != 0
+        require_binary(mask, name)
+        self._masks[i] = mask

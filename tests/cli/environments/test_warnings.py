@@ -8,8 +8,6 @@ pytestmark = pytest.mark.preloaded("gymnasium")
 
 # The environment, the remedy that is named, and options with which the warning goes away.
 CASES = {
-    "observation wrapper": (odd_env("normalised", what="Observation"), "--normalise-observations", None),
-    "reward wrapper": (odd_env("normalised", what="Reward"), "--normalise-rewards", None),
     "clipped": (odd_env("Sum", actions="far"), "--rescale-actions", "--rescale-actions true"),
     "huge reward": (odd_env("Sum", pay=1e6), "--normalise-rewards", "--normalise-rewards true"),
     "huge observation": (odd_env("Sum", offset=1e5), "--normalise-observations", "--normalise-observations true"),
@@ -18,7 +16,6 @@ CASES = {
     "late global draws": (odd_env("Noisy", begin=20), "np_random", None),
     "shared variable": (odd_env("Curriculum"), "Curriculum.episodes", None),
     "dead agent stays": (odd_env("Herd", stays=True) + " --algorithm mappo", "env.agents", None),
-    "dead agent is paid": (odd_env("Herd", bonus=10) + " --algorithm ippo", "last step", None),
     "missing info": (odd_env("Sum") + " --log-info nothing --final-episodes 1", "nothing", None),
     "no zoo entry": (odd_env("Sum", actions="plain") + " --algorithm sac", "defaults", "--preset fast"),
 }

@@ -127,11 +127,8 @@ def test_a_run_takes_the_files_choice_of_images(tmp_path):
     ] == [size] * 2
 
 
-def test_workers_know_what_the_caller_registered_and_say_what_it_changed(tmp_path, monkeypatch, capsys):
+def test_workers_know_what_the_caller_registered(tmp_path, monkeypatch, capsys):
     monkeypatch.setenv("PRL_PROGRAM", str(PRL))
     monkeypatch.setitem(gymnasium.registry, "Mine-v0", gymnasium.envs.registration.EnvSpec("Mine-v0", drawn_envs.Panel))
     small = {"steps_per_round": 16, "envs": 1, "rounds": 1, "epochs": 1, "hidden": 4, "python": sys.executable}
     assert prl.train(env="gym:Mine-v0", **small)["counts"]["episodes"] == 2 and "warning" not in capsys.readouterr().err
-    monkeypatch.setattr(drawn_envs, "single", 3.0)
-    (warning,) = prl.train(env=lambda: gymnasium.make("Mine-v0"), **small)["warnings"]
-    assert "drawn_envs.single" in warning and "3.0" in warning
