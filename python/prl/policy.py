@@ -37,6 +37,10 @@ class Policy(network.Network):
             if is_padded and has_unequal_spaces(env):
                 raise Error("the agents' spaces were padded in training: give and step prl.PaddedAgents(env)")
             self._observation_space = env.observation_space(env.possible_agents[0])
+        if env is not None and header.get("observation_parts", [{}])[0].get("replaces_wrapper"):
+            from prl.env_host.normalisers import switch_off
+
+            switch_off(env)
         self._action_keys = header.get("action_space", {}).get("keys")
         self._rng = np.random.default_rng()
 

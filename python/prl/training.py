@@ -132,9 +132,9 @@ def _run(command: list[str], options: dict[str, Any], folder: str, output: Any =
     if not isinstance(options.get("env"), str | os.PathLike | None):
         environment[pickled.VARIABLE] = f"{folder}/environment.pickle"
         options["env"] = _hand_over(options["env"], environment[pickled.VARIABLE])
-    if ":" in str(options.get("env")):
+    if ":" in str(options.get("env")) or options.get("network") is not None:
         environment[caller.VARIABLE] = f"{folder}/caller.pickle"
-        caller.write(str(options["env"]), environment[caller.VARIABLE])
+        caller.write(str(options.get("env")), environment[caller.VARIABLE])
     words = _environment_arguments(options.pop("env_arg", None), folder, environment)
     words += _network_options(options, folder, environment)
     words += [f"--{name.replace('_', '-')}={text}" for name, value in options.items() for text in _texts(value)]

@@ -76,7 +76,7 @@ TrainedSpace space_of_checkpoint(const std::filesystem::path& file) {
       return value.is_null() ? otherwise : value.get<std::string>();
     };
     space = {header.value("observation_parts", ""), header.value("action_space", ""), setting("/images", "whole"),
-             setting("/ignore_keys", "")};
+             setting("/ignore_keys", ""), setting("/environment", "")};
   });
   return space;
 }
@@ -94,6 +94,14 @@ void TrainedSpace::impose_on(EnvironmentOptions& options) const {
 }
 
 std::vector<std::string> TrainedSpace::check(const EnvironmentInfo& environment, const std::string& source) const {
+  // Releases up to 0.8.0 let the wrapper normalise, so their networks cannot take raw observations.
+  if (environment.needs_normalised_observations && same_environment(environment_name, std::string(environment.name)) &&
+      observation_parts.find(R"("replaces_wrapper")") == std::string::npos) {
+    throw UsageError(
+        fmt::format("{} does not hold the statistics of the wrapper that normalises the observations of {}: train "
+                    "again, or give the wrapper the training's statistics and freeze them",
+                    source, environment.name));
+  }
   if (observation_parts.empty() || environment.observation_parts.empty()) return {};
   try {
     const Json trained = parsed(observation_parts);
@@ -118,7 +126,8 @@ std::vector<std::string> TrainedSpace::check(const EnvironmentInfo& environment,
 }
 
 TrainedSpace trained_space_of(const Policy& policy) {
-  return {policy.observation_parts, policy.action_space, images_choice_of(policy.network), policy.ignored_keys};
+  return {policy.observation_parts, policy.action_space, images_choice_of(policy.network), policy.ignored_keys,
+          policy.environment};
 }
 
 std::vector<std::pair<std::string, TrainedSpace>> trained_spaces_of(const RunConfiguration& c) {

@@ -19,6 +19,7 @@ struct TrainedSpace {
   // The values of --images and --ignore-keys in training.
   std::string images;
   std::string ignored_keys;
+  std::string environment_name;
 
   // Makes an environment lay its observations out as in training, whatever the order of its keys.
   void impose_on(EnvironmentOptions& options) const;

@@ -221,7 +221,3 @@ def adopt() -> None:
     with _importing():
         if kind == "gym" and module_names:
             importlib.import_module(module_names[0])  # it registers the environment
-
-
-def warnings(environment: str) -> tuple[str, ...]:
-    return ()

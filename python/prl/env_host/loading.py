@@ -80,6 +80,7 @@ def find_callable(source: str) -> Callable[..., Any]:
         raise ContractError("give py:FILE_OR_MODULE:CALLABLE, like py:my_env.py:MyEnv")
     is_file = place.endswith(".py") or os.sep in place
     found: object = import_file(Path(place).expanduser().absolute()) if is_file else importlib.import_module(place)
+    caller.adopt()
     for part in name.split("."):
         if part == "parallel_env" and not hasattr(found, part) and hasattr(found, "raw_env"):
             raise ContractError(f"{place} has no '{name}', so its agents take turns, and {TURN_BASED}")
@@ -101,6 +102,7 @@ def _knowing_callers_ids(make: Callable[[], Any]) -> Any:
 
 
 def make_registered(name: str, /, **keywords: Any) -> Any:
+    caller.adopt()
     try:
         return _knowing_callers_ids(lambda: gymnasium.make(name, **keywords))
     except _UNKNOWN_ID as error:

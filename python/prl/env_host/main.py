@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import dataclasses
 import gc
 import os
 import sys
@@ -12,7 +11,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
-from prl.env_host import caller, ending, script_names
+from prl.env_host import ending, script_names
 from prl.env_host.acting import load_policy, load_step_all, open_steps
 from prl.env_host.connection import (
     DONE,
@@ -128,9 +127,7 @@ def _serve_in_one_process(maker: Maker, count: int, first_path: Sequence[str], c
     began = time.monotonic()
     hosted = maker.host(range(count))
     stop_mujoco_timers()
-    description = hosted.batch.description
-    description = dataclasses.replace(description, warnings=description.warnings + caller.warnings(maker.name))
-    answer(f"D{maker.hosting(hosted)}\n{description}")
+    answer(f"D{maker.hosting(hosted)}\n{hosted.batch.description}")
     request = await_request(b"")
     if request == b"v":
         from prl.env_host.replay import ReplayCheck

@@ -30,7 +30,7 @@ from prl.env_host.rendering import rendering_warning
 from prl.env_host.replay_warnings import GAVE_UP, failure_warning
 from prl.env_host.shared_batch import SharedBatch
 from prl.env_host.solver_drift import exceeds_drift, is_drift
-from prl.env_host.warn import Kind, layers_of, wrapper_warnings
+from prl.env_host.warn import Kind, layers_of
 
 _SEED, _OTHER_SEED = 11, 22
 # The first episodes are truncated, so that a play has several resets however long the episodes are.
@@ -134,16 +134,6 @@ def _members_of(environment: Any) -> list[Any]:
     """The members that a vector environment holds in this process."""
     members = getattr(layers_of(environment)[-1], "envs", None)
     return members if isinstance(members, list) else []
-
-
-def _freeze_statistics(environment: Any) -> None:
-    """Wrappers that normalise remember earlier episodes, and have a warning of their own."""
-    for outermost in (environment, *_members_of(environment)):
-        for layer in layers_of(outermost):
-            if hasattr(type(layer), "update_running_mean"):
-                layer.update_running_mean = False
-            elif any(kind.__name__ == "VecNormalize" for kind in type(layer).__mro__):
-                layer.training = False
 
 
 def _generator_of(environment: Any) -> Any:
@@ -284,7 +274,6 @@ class ReplayCheck:
 
     def alone(self) -> str:
         description = self._batch.description
-        _freeze_statistics(self._environment)
         play = _play(self._player, _SEED, _MOST_STEPS)
         self._steps = [next(play)]
         self._deadline = time.monotonic() + _SECONDS_ALONE
@@ -293,8 +282,8 @@ class ReplayCheck:
         has_images = description.image is not None
         render_mode = keywords_of(self._maker.arguments).get("render_mode")
         self._rendering = rendering_warning(self._environment, self._player.step, has_images, render_mode)
-        if description.vectorised and (not self._batch.can_replay or wrapper_warnings(self._environment)):
-            return self._give_up("the vector environment updates statistics or takes no seeds")
+        if description.vectorised and not self._batch.can_replay:
+            return self._give_up("the vector environment takes no seeds")
         second = self._replay(_SEED)
         if second == self._steps:
             # A cycle of episodes, such as the days of a week, may just fit into a play. One more reset shifts it.

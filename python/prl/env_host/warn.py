@@ -46,7 +46,3 @@ def layers_of(environment: Any) -> list[Any]:
         # getattr() is avoided, since a wrapper may pass unknown names on.
         environment = own_attribute(environment, "env", own_attribute(environment, "venv"))
     return layers
-
-
-def wrapper_warnings(environment: Any) -> list[str]:
-    return []

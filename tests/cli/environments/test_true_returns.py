@@ -1,8 +1,11 @@
 """Runs train the task that the user has defined, and report its returns."""
 
+import sys
+
+import gymnasium
 import pytest
 import wrapped_envs
-from program import expect_usage_error, run, train
+from program import PRL, expect_usage_error, run, train
 from workloads import evaluated, training_words
 
 import prl
@@ -21,6 +24,48 @@ def test_a_policy_from_behind_normalising_wrappers_earns_the_tasks_returns(tmp_p
         assert evaluated(tmp_path, f"{SOURCE}:{name}", "--episodes 4") == [200] * 4
     policy = prl.load_policy(tmp_path / "run.policy")
     assert policy.predict([[499], [501]]).tolist() == [0, 1]
+    env = wrapped_envs.normalised()
+    policy = prl.load_policy(tmp_path / "run.policy", env)
+    observation, _ = env.reset(seed=1)
+    for _ in range(4):
+        observation, reward, *_ = env.step(policy.predict(observation))
+        assert reward == 50
+
+
+def test_a_policy_without_the_wrappers_statistics_is_refused(tmp_path):
+    train(tmp_path, f"{SOURCE}:normalised --rounds 1 --save-policy run.policy")
+    policy = tmp_path / "run.policy"
+    policy.write_bytes(policy.read_bytes().replace(b"replaces_wrapper", b"x" * 16))
+    expect_usage_error(run(f"evaluate run.policy {SOURCE}:normalised".split(), tmp_path), "statistics")
+
+
+def mean_return(env):
+    small = {"steps_per_round": 8, "envs": 2, "rounds": 1, "epochs": 1, "hidden": 4, "python": sys.executable}
+    record = prl.train(env=env, preset="d4", **small)
+    assert not record["warnings"]
+    return record["curve"][0]["training_return"]
+
+
+def test_variables_that_the_caller_changed_take_effect_or_are_refused(monkeypatch):
+    monkeypatch.setenv("PRL_PROGRAM", str(PRL))
+    monkeypatch.setattr(wrapped_envs, "WAGE", 2.0)
+    monkeypatch.setitem(wrapped_envs.RATES, "day", 3.0)
+    monkeypatch.setattr(wrapped_envs.TARIFF, "rate", 5.0)
+    monkeypatch.setattr(wrapped_envs.Waged, "factor", 7.0)
+    spec = gymnasium.envs.registration.EnvSpec("Waged-v0", "wrapped_envs:Waged")
+    monkeypatch.setitem(gymnasium.registry, spec.id, spec)
+    for env in (wrapped_envs.Waged, f"py:{wrapped_envs.__file__}:Waged", "gym:Waged-v0"):
+        assert mean_return(env) == 4 * 2 * 3 * 5 * 7
+    monkeypatch.setattr(wrapped_envs, "LOG", sys.stderr)
+    with pytest.raises(prl.Error, match=r"wrapped_envs\.LOG") as refusal:
+        mean_return(wrapped_envs.Waged)
+    assert refusal.value.status == 2
+
+
+def test_a_registration_that_the_caller_changed_takes_effect(monkeypatch):
+    monkeypatch.setenv("PRL_PROGRAM", str(PRL))
+    monkeypatch.setattr(gymnasium.spec("CartPole-v1"), "max_episode_steps", 3)
+    assert mean_return("gym:CartPole-v1") == 3
 
 
 def test_normalisation_cannot_be_switched_off_behind_such_a_wrapper(tmp_path):
