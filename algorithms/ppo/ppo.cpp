@@ -211,7 +211,7 @@ void PpoLearner::gather_rows(const Shard& shard, std::span<const int> rows, int 
       gather_column(&SampleColumns::advantages, 1);
     }
     if (has_value(part)) {
-      if (setting_.loss.clip_value) gather_column(&SampleColumns::values, 1);
+      if (setting_.loss.clip_value || setting_.loss.clip_range_vf > 0.0F) gather_column(&SampleColumns::values, 1);
       gather_column(&SampleColumns::returns, 1);
     }
   });

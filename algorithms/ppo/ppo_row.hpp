@@ -10,6 +10,7 @@ struct PpoLossSetting {
   float value_coefficient = 0.5F;
   float entropy_coefficient = 0.0F;
   bool clip_value = false;
+  float clip_range_vf = 0.0F;  // above 0, it takes the place of clip_value
 };
 
 struct Surrogate {
@@ -35,15 +36,18 @@ struct ValueError {
   float d_value = 0.0F;
 };
 
-// (V - R)^2, or the larger of it and of that of the value held near the behaviour policy's.
+// (V - R)^2. clip_range_vf holds V near the behaviour policy's value, as Stable-Baselines3 does. clip_value takes the
+// larger of the held and the free error, as CleanRL does.
 PRL_HOST_DEVICE inline ValueError value_error(float value, float old_value, float target,
                                               const PpoLossSetting& setting) {
   const float error = value - target;
-  if (!setting.clip_value) return {error * error, 2.0F * error};
+  const bool always_held = setting.clip_range_vf > 0.0F;
+  if (!setting.clip_value && !always_held) return {error * error, 2.0F * error};
+  const float range = always_held ? setting.clip_range_vf : setting.clip;
   const float moved = value - old_value;
-  const float change = moved < -setting.clip ? -setting.clip : (moved > setting.clip ? setting.clip : moved);
+  const float change = moved < -range ? -range : (moved > range ? range : moved);
   const float held_error = old_value + change - target;
-  if (error * error >= held_error * held_error) return {error * error, 2.0F * error};
+  if (!always_held && error * error >= held_error * held_error) return {error * error, 2.0F * error};
   return {held_error * held_error, change == moved ? 2.0F * held_error : 0.0F};
 }
 

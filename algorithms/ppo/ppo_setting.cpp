@@ -21,6 +21,8 @@ std::vector<SettingField> fields_of(PpoSetting& s) {
           number_field("clip", s.loss.clip, 0.0, 10.0, "PPO's clip range"),
           truth_field("anneal_clip", s.anneal_clip, "decrease the clip range linearly to 0 over the run"),
           truth_field("clip_value", s.loss.clip_value, "clip the value function's change too"),
+          number_field("clip_range_vf", s.loss.clip_range_vf, 0.0, 1e30,
+                       "clip the value's change to this range, as Stable-Baselines3 does; above 0 it replaces clip_value"),
           count_field("epochs", s.epochs, "passes over a round's samples"),
           count_field("minibatch", s.minibatch, "samples per gradient step, all shards together"),
           number_field("entropy_coefficient", s.loss.entropy_coefficient, -1e6, 1e6, "weight of the entropy bonus"),

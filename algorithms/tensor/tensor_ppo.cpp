@@ -56,7 +56,10 @@ torch::Tensor TensorPpo::loss_of(const torch::Tensor& rows) {
   const torch::Tensor values = outputs.values.squeeze(1);
   const torch::Tensor returns = returns_.index_select(0, rows);
   torch::Tensor error = (values - returns).square();
-  if (loss.clip_value) {
+  if (const auto range = static_cast<double>(loss.clip_range_vf); range > 0.0) {
+    const torch::Tensor old_values = segment_.values.index_select(0, rows);
+    error = (old_values + (values - old_values).clamp(-range, range) - returns).square();
+  } else if (loss.clip_value) {
     const torch::Tensor old_values = segment_.values.index_select(0, rows);
     error = torch::max(error, (old_values + (values - old_values).clamp(-clip, clip) - returns).square());
   }

@@ -135,6 +135,16 @@ TEST_CASE("A clipped value error takes the larger of the two errors") {
   }
 }
 
+TEST_CASE("clip_range_vf takes the error of the held value, even where the free one is larger") {
+  const PpoLossSetting setting{.value_coefficient = 1.0F, .clip_range_vf = 0.5F};
+  const Result held = loss_of({.value = 1.0F, .old_value = 0.0F, .target = -1.0F}, setting);
+  CHECK(close(held.terms.value, 2.25));
+  CHECK(held.d_value == 0.0F);
+  const Result free = loss_of({.value = 0.25F, .old_value = 0.0F, .target = -1.0F}, setting);
+  CHECK(close(free.terms.value, 1.5625));
+  CHECK(free.d_value == 2.5F);
+}
+
 TEST_CASE("A Gaussian policy's entropy pulls only at its log standard deviation") {
   const Result result = loss_of({}, {.value_coefficient = 0.0F, .entropy_coefficient = 0.25F});
   CHECK(close(result.terms.entropy, 0.5 * std::log(2.0 * 3.14159265358979323846) + 0.5));

@@ -83,6 +83,7 @@ def test_every_setting_of_the_file_reaches_the_run(tmp_path: Path) -> None:
         "gae_lambda": 0.9,
         "clip": 0.1,
         "clip_value": True,
+        "clip_range_vf": 0.0,
         "epochs": 2,
         "minibatch": 32,
         "entropy_coefficient": 0.01,

@@ -58,6 +58,7 @@ VALUES = {
     "cg_damping": [0.5],
     "line_search_max_iter": [3],
     "line_search_shrinking_factor": [0.5],
+    "clip_range_vf": [0.5],
 }
 # The model's attribute for each of prl's settings that is a plain number or switch there.
 ATTRIBUTES = {
@@ -146,6 +147,8 @@ def expect_same_settings(model, configuration, steps, warned):
                 (1 - left) * steps, [0, own["epsilon_steps"]], [own["epsilon_start"], own["epsilon_end"]]
             )
             assert epsilon == pytest.approx(model.exploration_schedule(left), abs=1 / own["epsilon_steps"])
+    if "clip_range_vf" in own:
+        assert own["clip_range_vf"] == (model.clip_range_vf(1.0) if model.clip_range_vf else 0)
     if "optimiser" in own:
         assert own["optimiser"] == type(model.policy.optimizer).__name__.lower()
     if "temperature" in own:
