@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from benchmarks.programs import BenchmarkError, mpirun
+from prl.launcher import one_host_environment
 
 # Of the counted loops; the suite allocates before it trains and never while it does.
 MOST_ALLOCATIONS = 0
@@ -30,7 +31,10 @@ class LoopCounts:
 
 def _run(command: list[str]) -> str:
     try:
-        answer = subprocess.run(command, capture_output=True, text=True, timeout=_TIMEOUT_SECONDS, check=True)
+        variables = one_host_environment(command)
+        answer = subprocess.run(
+            command, env=variables, capture_output=True, text=True, timeout=_TIMEOUT_SECONDS, check=True
+        )
     except FileNotFoundError as error:
         raise BenchmarkError(f"{error.filename} is missing: run `make build`") from error
     except subprocess.TimeoutExpired as error:

@@ -249,9 +249,8 @@ std::optional<Value> given_setting(const TrainOptions& options, std::string_view
 // Of a resumed run every setting counts as given, so only its first start names an ignored --trunk.
 void warn_of_unused_layers(const TrainOptions& options, RunConfiguration& c) {
   const std::string trunk = c.checkpoint.resume.empty() ? given_setting<std::string>(options, "trunk").value_or("") : "";
-  if (trunk == "shared" && !c.network.shared_trunk) {
-    c.warnings.push_back(fmt::format("--trunk shared is left out: the networks of {} share no layers", c.algorithm()));
-  }
+  require(trunk != "shared" || c.network.shared_trunk,
+          fmt::format("the networks of {} share no layers: omit --trunk shared", c.algorithm()));
   const std::string_view reason = descriptor_of(c.rule).capabilities.why_not_value;
   if (reason.empty()) return;
   if (!c.network.value_hidden.empty()) {

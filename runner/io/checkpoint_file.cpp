@@ -227,9 +227,9 @@ void CheckpointFile::check_settings(const Json& settings,
     const Json of_run = with_whole_lists(settings);
     for (const auto& [name, value] : of_run.items()) {
       if (may_differ(name)) continue;
-      // A switch, count or choice that was added after the file was written is off, 0 or none in it.
+      // A switch, number or choice that was added after the file was written is off, 0 or none in it.
       const Json off = value.is_boolean()                     ? Json(false)
-                       : value.is_number_integer()            ? Json(0)
+                       : value.is_number()                    ? Json(0)
                        : value == "none" && name != "/images" ? value
                                                               : Json(nullptr);
       const Json there = of_file.value(name, off);

@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 
 from prl.env_host.actions import SharedBox, head_of, reader_of, require_rescalable
 from prl.env_host.errors import ContractError
+from prl.env_host.masks import require_binary
 from prl.env_host.observations import flat_size, writer_of
 from prl.errors import MEASURE_OWN_TRAINER
 
@@ -156,7 +157,8 @@ class PaddedAgents:
         if mask is None:
             padded[:choices] = 1
         elif isinstance(self.env.action_space(agent), spaces.Discrete) and np.shape(mask) == (choices,):
-            padded[:choices] = np.asarray(mask) != 0
+            require_binary(np.asarray(mask), f"the action mask of {agent!r}")
+            padded[:choices] = mask
         else:
             raise ContractError(f"the action mask of {agent!r} needs one entry for each Discrete action")
         return padded

@@ -100,7 +100,10 @@ def seed_anew() -> None:
     """Gives the unseeded generators other seeds from the system. All forks would otherwise draw the same numbers."""
     with not_noting():
         for generator in (*places, *places_of_spaces):
-            generator.state = type(generator)().state
+            has_drawn = str(generator.state) != str(type(generator)(generator._seed_seq).state)
+            generator.__init__()
+            if has_drawn:
+                generator.random_raw()  # generator_watch.py still has to see that
     for python_generator in list(_python_generators):
         python_generator.seed()
     torch = sys.modules.get("torch")

@@ -64,11 +64,10 @@ def test_layers_are_named_in_a_warning_exactly_if_they_are_not_trained(tmp_path,
     assert any("--value-hidden" in warning for warning in record["warnings"]) != trained
 
 
-@pytest.mark.parametrize(
-    "options", ["--algorithm sac --trunk shared", "--algorithm dqn --dueling false --trunk separate"]
-)
-def test_a_trunk_without_effect_is_named(tmp_path, options):
-    assert any("--trunk" in warning for warning in train(tmp_path, options, "--rounds 1")["warnings"])
+def test_a_trunk_without_effect_is_named_or_refused(tmp_path):
+    record = train(tmp_path, "--algorithm dqn --dueling false --trunk separate --rounds 1")
+    assert any("--trunk" in warning for warning in record["warnings"])
+    expect_usage_error(run(["train", "--algorithm", "sac", "--trunk", "shared"], tmp_path), "--trunk")
 
 
 @pytest.mark.parametrize(
