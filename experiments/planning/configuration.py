@@ -92,7 +92,6 @@ class Configuration:
     most_workers: int = 0  # {workers} in its name has one value, which is the number of cores up to this limit
     workers_divide: int = 0  # {workers} in its name is 2, and the largest divisor of this number that fits the cores
     blocking_share: float = 0.0  # the share of their time in which the environment's own steps wait
-    separate_instances: bool = False  # whether its environment has failed the replay check
     copies: int | str = 0  # so many independent runs take each turn at once; Study.cells_on fills in {workers}
 
     def counts_on(self, cores: int) -> list[int]:

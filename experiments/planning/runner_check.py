@@ -9,7 +9,6 @@ import math
 import re
 import tomllib
 from collections.abc import Sequence
-from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -23,10 +22,9 @@ from experiments.planning.study import Study, StudyCell
 from experiments.planning.study_file import CELL_KEYS, nearest_name
 from experiments.running.progress import warn
 from prl.advice.problem import Problem
-from prl.advice.workload import replay_check_options
 from prl.errors import Error
 from prl.modes import MODES, PLACES, TABULAR
-from prl.options import given
+from prl.options import given, name_of
 from prl.records import Record
 
 EVALUATIONS = 25  # the number of evaluations in a learning curve
@@ -109,16 +107,29 @@ def _environment_of(cell: StudyCell) -> tuple[str, ...]:
     return cell.option("env"), cell.option("env-arg"), cell.option("config")
 
 
+def _without_replay_check(cell: StudyCell) -> StudyCell:
+    options = [(key, value) for key, value in cell.options if name_of(f"--{key}") != "--replay-check"]
+    if "--replay-check" in given(["--config", cell.option("config")]):
+        options.append(("replay-check", "false"))
+    return replace(cell, options=tuple(options))
+
+
 def with_replay_check(study: Study, profile: Profile, build: Build) -> Study:
-    """Warns of Python environments that fail the replay check or render. The page then has the warnings too."""
-    first_runs = _first_runs(study, profile, build)
+    """Moves a requested replay check out of the runs, and runs it once for each environment. The page has its warnings."""
     answers: dict[tuple[str, ...], Record] = {}
-    # The run with the fewest workers comes first, since only one that mixes instances checks them side by side.
-    for cell, run in sorted(first_runs, key=lambda first: first[0].workers):
-        options = given(run.arguments)
-        if options.get("--env", "").startswith(("py:", "gym:")) and _environment_of(cell) not in answers:
-            with suppress(Refused):
-                answers[_environment_of(cell)] = ask_runner(build, [*run.arguments[1:], *replay_check_options(options)])
+    served = []
+    for cell, run in _first_runs(study, profile, build):
+        problem = Problem(build.program, run.arguments[1:])
+        if not problem.replay_check():
+            continue
+        try:
+            if _environment_of(cell) not in answers:
+                answers[_environment_of(cell)] = problem.launch(problem.replay_check(), math.inf, "profile")
+            served.append(cell)
+        except Error as error:
+            # A tabular algorithm has no profile, so its runs keep their own check. `checked` reports other refusals.
+            if "--replay-check" in str(error):
+                raise _mistake(study, cell, Refused(error)) from None
     notes = []
     for (name, *_), answer in answers.items():
         if seconds := answer.get("replay_seconds"):
@@ -126,9 +137,10 @@ def with_replay_check(study: Study, profile: Profile, build: Build) -> Study:
         for warning in filter(None, map(answer.get, ("replay_warning", "rendering_warning", "replay_gave_up"))):
             warn(f"{name or 'the study'}: {warning}")
             notes.append(f"Warning about {name or 'the environment'}: {warning}.")
-    failed = {environment for environment, answer in answers.items() if answer.get("replay_warning")}
-    marked = [cell for cell, _ in first_runs if _environment_of(cell) in failed]
-    cells = (replace(cell, separate_instances=any(_stems_from(one, cell) for one in marked)) for cell in study.cells)
+    cells = list(study.cells)
+    for index, template in enumerate(cells):
+        if any(_stems_from(cell, template) for cell in served):
+            cells[index] = _without_replay_check(template)
     return replace(study, cells=tuple(cells), left_out=(*notes, *study.left_out))
 
 
@@ -179,10 +191,10 @@ def with_default_options(study: Study, profile: Profile, build: Build) -> Study:
 
 def checked(study: Study, profile: Profile, build: Build, records: Path) -> Study:
     """Notes which configurations the runner rejects. Raises ValueError if one is rejected at every worker count."""
-    first_runs = _first_runs(study, profile, build)
     if study.directory:
         _warn_of_growing_problems(study)
         study = with_replay_check(study, profile, build)
+    first_runs = _first_runs(study, profile, build)
     refused: dict[str, Refused] = {}
     warned_groups = set()
     for template in study.cells:

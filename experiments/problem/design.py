@@ -36,11 +36,8 @@ from experiments.problem.sizing import (
     training_modes,
 )
 from experiments.problem.study_text import Group, Options, words_of
-from experiments.running.progress import warn
-from prl.advice.candidates import worker_limit
 from prl.advice.phrases import duration
 from prl.advice.problem import Budget
-from prl.advice.workload import INSTANCES_STILL_SHARE, separates_instances
 from prl.modes import BY_NETWORK, FEWEST_LAUNCHES, SYNCHRONOUS, is_tabular, takes_lag_correction
 from prl.options import given
 
@@ -176,21 +173,8 @@ class Design:
         environments = self._probe.workload.environments
         cores = self._build.physical_cores
         blocking = blocking_share(self._probe.workload)
-        has_failed = separates_instances(self._probe.workload)
-        separates = False
-        if has_failed and not counts:
-            separates = environments <= min(worker_limit(self._probe.workload, cores), most_blocking_workers(cores))
-        if separates:
-            counts = [environments]
-        elif has_failed and environments not in counts:
-            warn(INSTANCES_STILL_SHARE)
-            self.left_out.append(INSTANCES_STILL_SHARE)
         modes = candidates(environments, cores, self._mpi_cores, counts, self._build.modes, steps_block=blocking > 0)
         modes = with_serial_batches(modes, self._probe.configuration)
-        if separates:
-            # Weak scaling and asynchronous modes would give each worker all of the serial run's environments.
-            modes = [mode for mode in modes if not (mode.weak or mode.sizes_per_worker)]
-            self.left_out.append("Only modes with a worker for each environment are compared with the serial run.")
         if takes_lag_correction(self._probe.configuration, given(words_of(self._probe.options))):
             modes = [replace(mode, corrects_lag=mode.form.overlaps) for mode in modes]
         if self._build.gpus and "--device" not in given(words_of(self._probe.options)):

@@ -10,9 +10,8 @@ from experiments.machine.build import Build
 from experiments.planning.runner_check import EVALUATION_EPISODES, Refused, ask_runner
 from experiments.problem.short_budget import SlowProblem
 from experiments.problem.study_text import Options, options_of, words_of
-from experiments.running.progress import warn
 from prl.advice.problem import Budget, OutOfTime, Problem
-from prl.advice.workload import Workload, measure, replay_check_options, steps_block
+from prl.advice.workload import Workload, measure, steps_block
 from prl.errors import Error
 from prl.options import given
 from prl.records import Record
@@ -127,9 +126,8 @@ def _episode_seconds(record: Record, workload: Workload) -> float:
 def _profile(build: Build, options: Options, seconds: float) -> tuple[Record, float]:
     """The runner's profile, and the seconds that it took. Raises Refused and SlowProblem."""
     watch = Budget(seconds)
-    words = words_of(options)
     try:
-        return ask_runner(build, [*words, *replay_check_options(given(words))], seconds), watch.used()
+        return ask_runner(build, words_of(options), seconds), watch.used()
     except OutOfTime:
         raise SlowProblem({}, watch.used()) from None
 
@@ -166,12 +164,9 @@ def probe(build: Build, options: Options, cores: int, budget: Budget, spare_seco
     before = budget.used()
     try:
         workload = measure(problem, budget, shorter or profile)
-    except (OutOfTime, Error) as error:
-        # Instances that disturb each other may be why the serial run hung or failed.
-        if failure := profile.get("replay_warning"):
-            warn(failure)
-        if isinstance(error, Error):
-            raise Refused(error) from None
+    except Error as error:
+        raise Refused(error) from None
+    except OutOfTime:
         raise SlowProblem(profile, profile_seconds, budget.used() - before) from None
     episode_seconds = None
     try:

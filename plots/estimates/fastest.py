@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from functools import partial
 
@@ -13,7 +12,7 @@ from plots.estimates.measured import Measured
 from plots.estimates.quantities import kind_of, quantity_of
 from plots.records import RecordSet
 from prl.measuring.estimates import DEVIATION_OF_SEEDS, FEWEST, PairedEstimate
-from prl.measuring.ranking import MIXES_INSTANCES, Settings, rank
+from prl.measuring.ranking import Settings, rank
 from prl.statistics import Estimate
 
 
@@ -29,7 +28,6 @@ class Fastest:
     simplest: str = ""  # the unbeaten configuration to recommend, which may be the baseline
     beaten: frozenset[str] = frozenset()  # the configurations that a rival beats, which may include the baseline
     ahead: str = ""  # a subject that won every pair against the baseline, although the baseline is recommended
-    mixes_instances: bool = False  # whether a rival or the baseline shares a process among instances that must not
 
     @property
     def named(self) -> tuple[str, ...]:
@@ -41,13 +39,6 @@ def settings_of(records: RecordSet, cell: str) -> Settings:
     """A configuration's recorded settings. The plan gives the number of workers if the record lacks it."""
     workers = records.plan["cells"].get(cell, {}).get("workers", 1)
     return {"workers": workers, **next(iter(records.runs[cell].values())).get("configuration", {})}
-
-
-def mixing_instances(records: RecordSet, cells: Iterable[str]) -> dict[str, str]:
-    """The configurations that mix instances of an environment that failed the replay check, each with that reason."""
-    separate = [cell for cell in cells if records.plan["cells"].get(cell, {}).get("separate_instances")]
-    settings = {cell: settings_of(records, cell) for cell in separate}
-    return {cell: MIXES_INSTANCES for cell, own in settings.items() if own["workers"] < own.get("environments", 0)}
 
 
 def _qualifies(estimates: Estimates, declaration: Declaration, cell: str) -> bool:
@@ -113,5 +104,4 @@ def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
         simplest=simplest,
         beaten=frozenset(second for _, second in standings.victories),
         ahead=standings.ahead or "",
-        mixes_instances=bool(mixing_instances(estimates.records, [baseline, *modes])),
     )

@@ -18,7 +18,7 @@ from typing import Any
 
 from experiments.running.freshness import RecordError
 from plots.estimates.estimates import Estimates
-from plots.estimates.fastest import mixing_instances, settings_of
+from plots.estimates.fastest import settings_of
 from plots.estimates.measured import Measured
 from plots.estimates.pairing import pairs_of
 from plots.records import RecordSet
@@ -134,7 +134,6 @@ def ranking_of(records: RecordSet, baseline: str, speedups: Sequence[Measured]) 
             rows[speedup.subject] = row
         else:
             excluded[speedup.subject] = "it learns differently and may need more steps"
-    excluded |= mixing_instances(records, [baseline, *rows])
     estimates = Estimates(records)
     learns_as = {cell: baseline if row.by_speed else cell for cell, row in rows.items()} | {baseline: baseline}
 

@@ -17,7 +17,7 @@ from plots.estimates.to_target import ranking_of
 from plots.pages.problem_answer import problem_answer
 from plots.pages.recommendation import recommendation
 from plots.pages.standard.answer import answer
-from plots.pages.standard.groups import groups_of, unbeaten
+from plots.pages.standard.groups import groups_of
 from plots.records import load_records
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.race import Race
@@ -259,15 +259,3 @@ def test_the_references_transformer_is_advised_to_use_all_reduce(tmp_path):
     records.plan["studies"] = {"workers": {}}
     command = problem_answer([group], {})[1]
     assert "--agreement all-reduce" in " ".join(command.lines).replace("\\", "")
-
-
-@pytest.mark.parametrize("centres", [(0.5, 0.7, 0.9), (0.5, 0.7, 2.0)])
-def test_no_mode_that_mixes_instances_is_named_after_a_failed_replay_check(centres):
-    group = group_of(samples(centres, noise=0.005))
-    for name, cell in group.records.plan["cells"].items():
-        cell["separate_instances"] = True
-        for run in group.records.runs[name].values():
-            run["configuration"]["environments"] = 4 if name == "mine.g-threads" else 2
-    ranking = ranking_in(group)
-    assert (ranking.winner, ranking.tied) == ("mine.g-processes", ())
-    assert not unbeaten(*group.winners("fastest"))

@@ -196,8 +196,6 @@ def why_undecided(race: Fastest) -> str:
     """Why the runs cannot name a winner, or '' if they can."""
     if race.speedup.faults:
         return "the comparison failed a check"
-    if race.mixes_instances:
-        return "the environment failed the replay check, and some of them put several instances into one process"
     if race.speedup.oversubscribed and race.speedup.quantity != "steps_to_target":
         return "there were more busy workers than cores"
     return f"that takes at least {FEWEST} runs of each" if race.speedup.n < FEWEST else ""

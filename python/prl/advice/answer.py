@@ -10,7 +10,6 @@ from prl.advice import learning_answer
 from prl.advice.phrases import Section as Section
 from prl.advice.phrases import duration as duration
 from prl.advice.phrases import ratio_text as ratio_text
-from prl.advice.workload import INSTANCES_STILL_SHARE
 from prl.losses import CAUSE_NAMES, LOSS_NAMES
 from prl.measuring.decisions import PRECISION
 from prl.measuring.ranking import ahead_sentence, provisional_sentences
@@ -19,6 +18,10 @@ from prl.records import Record
 
 _STEP_WITH_HAND_OVER = "The step was timed alone, with a hand-over to Python. In training, many steps share that cost."
 _UNTESTED_MODEL = "Predicted speeds were tested only with prl's own networks, and may be far off for a module."
+_NEEDS_SUBPROCESSES = (
+    "Only subprocesses were timed, because a short training did not show that instances of your environment "
+    "give the same result in one process as in separate ones."
+)
 
 
 def _spread(times: Record | None) -> str:
@@ -64,7 +67,7 @@ def _sameness(found: Record) -> list[str]:
     code = "environment or the module" if _has_module(found) else "environment"
     if checked.get("deterministic") is False:
         return [f"The {code} is not deterministic: launches of one mode and seed end in different parameters."]
-    if found["advised"]["mode"] == "serial" or found.get("workload", {}).get("profile", {}).get("replay_warning"):
+    if found["advised"]["mode"] == "serial":
         return []
     if checked.get("module_is_exact") is False:
         return ["This module's rounding depends on the mode, so expect other parameters than the serial run's."]
@@ -78,7 +81,7 @@ def _sameness(found: Record) -> list[str]:
 def _notes(found: Record, mode: Record) -> list[str]:
     work, lines = found["workload"], []
     if work["profile"].get("simulator", "").startswith("Python") and "threads," in mode["mode"]:
-        lines.append(f"Each thread steps its environments in a Python process of its own, {mode['workers']} in all.")
+        lines.append(f"Each thread has a Python interpreter of its own for its environments, {mode['workers']} in all.")
     if work["environments"] == 1:
         lines.append("Workers cannot share one environment.")
     return lines
@@ -137,15 +140,22 @@ def _advice(found: Record) -> Section:
     return title, [*lines, *(_rival(row, best) for row in others[:3])]
 
 
+def _shared_processes(offer: Record) -> Section:
+    sentence = (
+        f"With {offer['instances_per_process']} instances of your environment in each process instead of one, "
+        f"that mode was {ratio_text(offer['speed_over_advised'])} times as fast and gave bitwise identical parameters "
+        "in the timed rounds, so use this if your instances share no state, such as a global or a class attribute:"
+    )
+    return sentence, [offer["command"]]
+
+
 def _doubts(found: Record) -> list[Section]:
     made: list[Section] = []
     if void := found.get("workload", {}).get("void_timings"):
         made.append((void, []))
     profile = found.get("workload", {}).get("profile", {})
     if failure := profile.get("replay_warning"):
-        made.append(("The environment failed the replay check, so its instances may disturb each other:", [failure]))
-        if (advised := found.get("advised")) and advised["workers"] < found["workload"]["environments"]:
-            made.append((INSTANCES_STILL_SHARE, []))
+        made.append(("The environment failed the replay check:", [failure]))
     if rendering := profile.get("rendering_warning"):
         made.append(("These timings include rendering. Switch it off and ask again:", [rendering]))
     if (load := found.get("machine_load")) and load["busy"]:
@@ -188,6 +198,8 @@ def _for_trainer(found: Record) -> list[Section]:
         title = "Fastest with your batches" if row == own else "Fastest with more environments, which changes learning"
         gain = f", {ratio_text(row['speedup'])} times as fast" if row["speedup"] and row != usual else ""
         made.append((f"{title}: {row['mode']}{gain}.", _setup(row) + [row["code"]] * (row == best)))
+    if found.get("needs_subprocesses"):
+        made.append((_NEEDS_SUBPROCESSES, []))
     if found["left_out"]:
         made.append((f"These settings cannot be expressed, and are left out: {', '.join(found['left_out'])}.", []))
     if beside:
@@ -222,6 +234,8 @@ def sections(found: Record) -> list[Section]:
     if found.get("kind") == "trainer advice":
         return [*_doubts(found), *_for_trainer(found)]
     made = [*_doubts(found), _bottleneck(found), _advice(found)]
+    if offer := found.get("shared_processes"):
+        made.append(_shared_processes(offer))
     if found["budget_too_small"]:
         seconds = found.get("confirming_seconds")
         remedy = (

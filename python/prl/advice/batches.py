@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from prl import scaling_rule
-from prl.advice.candidates import Batches, Candidate, candidates, with_lag_correction, worker_limit
+from prl.advice.candidates import Batches, Candidate, candidates, with_lag_correction
 from prl.advice.model import Machine, has_idle_learners, speedup
-from prl.advice.workload import Workload, separates_instances
+from prl.advice.workload import Workload
 from prl.measuring.race import handicap_of_workers
 from prl.modes import PIPELINED
 from prl.records import Record
@@ -26,7 +26,7 @@ _SMALLEST_MINIBATCH = 16
 _FIRST_ENVIRONMENTS = 16
 _FIRST_PYTHON_ENVIRONMENTS = 8  # starting their interpreters takes a large part of a short run
 _MOST_ENVIRONMENTS = 256
-_MOST_PYTHON_ENVIRONMENTS = 64  # each may get an interpreter
+_MOST_PYTHON_ENVIRONMENTS = 64  # each may get a process
 
 
 class Space:
@@ -61,10 +61,6 @@ class Space:
             minibatch = min(minibatch, steps)
         too_small = steps < count * shortest or minibatch < min(_SMALLEST_MINIBATCH, own.minibatch)
         if too_small or not 1 <= count <= max(most, own.environments):
-            return None
-        work = replace(self._workload, environments=count)
-        allowed_workers = self._counts or range(worker_limit(work, work.cores) + 1)
-        if separates_instances(work) and count != own.environments and count not in allowed_workers:
             return None
         words = [f"--envs {count}"] * (count != own.environments)
         if steps != own.steps and not self._follows_environments:
@@ -130,8 +126,6 @@ class Space:
         """The candidate modes for these batches, the most promising first."""
         work = self.workload(batches)
         counts = [count for count in self._counts if count <= batches.environments]
-        if separates_instances(work) and batches.environments in counts:
-            counts = [batches.environments]
         made = candidates(work, work.cores, counts, "--shards" in self._fixed)
         made = [one for one in made if not has_idle_learners(work, one, Machine(work.cores))]
         made = with_lag_correction(made, work, self._fixed)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Container, Sequence
 from dataclasses import dataclass, replace
 
-from prl.advice.workload import Workload, separates_instances
+from prl.advice.workload import Workload
 from prl.modes import (
     BY_NETWORK,
     INTERPRETER_BYTES,
@@ -50,6 +50,7 @@ class Candidate:
     by_network: bool = False
     batches: Batches | None = None  # None for the user's own
     corrects_lag: bool = False
+    instances_per_process: int = 0  # 0 for the program's default
 
     @property
     def exact(self) -> bool:
@@ -67,6 +68,9 @@ class Candidate:
         base = Mode("serial", "--collect serial") if is_serial else mode_of(self.workers, self.place, self.form)
         if self.corrects_lag:
             base = Mode(base.label, f"{base.options} --lag-correction {LAG_CORRECTION}")
+        if count := self.instances_per_process:
+            options = f"{base.options} --instances-per-process {count}"
+            base = Mode(f"{base.label}, {count} instances in a process", options)
         if self.batches:
             base = Mode(f"{self.batches.label}; {base.label}", f"{self.batches.options} {base.options}")
         if self.learners == 1:
@@ -94,15 +98,11 @@ def candidates(workload: Workload, cores: int, counts: Sequence[int] = (), own_s
     """All modes to consider. Worker counts default to powers of two, the cores, and one for each environment."""
     most = min(workload.environments, worker_limit(workload, cores))
     fitting = [] if counts or cores == 1 else [min(cores - 1, most)]
-    # A failed replay check only chooses among the counts that the user and the limits allow.
-    separates = separates_instances(workload) and workload.environments in (counts or [most])
-    if separates and not counts:
-        counts = fitting = [most]
     counts = counts or sorted({*(2**power for power in range(1, most.bit_length())), min(cores, most), most} - {1})
     learners = [(1, False), *((2**power, False) for power in range(1, cores.bit_length()))]
     if cores > 1 and workload.profile["networks"] == 2 and not own_shards:
         learners.append((2, True))
-    made = [Candidate("serial", 1, SYNCHRONOUS, *learner) for learner in learners if not separates]
+    made = [Candidate("serial", 1, SYNCHRONOUS, *learner) for learner in learners]
     for row in sorted(MODES, key=lambda row: list(PLACES).index(row.place)):
         for workers in fitting if row.spares_a_core else counts:
             if row.form in (SYNCHRONOUS, BY_NETWORK):

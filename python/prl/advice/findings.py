@@ -7,7 +7,7 @@ import statistics
 from collections.abc import Container
 from dataclasses import asdict
 
-from prl.advice import checks, soonest
+from prl.advice import checks, sharing, soonest
 from prl.advice import workload as workloads
 from prl.advice.candidates import SERIAL, Candidate, candidates, with_lag_correction
 from prl.advice.model import Machine, has_idle_learners, published_errors, speedup
@@ -20,6 +20,10 @@ from prl.errors import Error
 from prl.losses import beats_other_losses, can_explain, largest_cause, losses_of, remedy
 from prl.modes import FEWEST_LAUNCHES
 from prl.records import Record
+
+# Without a target, the exact modes get this share of the budget. The trial of shared processes takes the end of it.
+_EXACT_SHARE = 0.7
+_SHARE_BEFORE_SHARING = 0.55
 
 
 def _largest_work(workload: Workload) -> str:
@@ -87,10 +91,17 @@ def _measured(question: Question, workload: Workload, race: Race) -> list[Record
     ]
 
 
-def exact_race(question: Question, budget: Budget, share: float) -> tuple[Workload, list[Candidate], Race]:
+def _race_share(question: Question, workload: Workload) -> float:
+    """The share of the budget at which the race of the exact modes ends."""
+    if question.target is not None:
+        return soonest.EXACT_SHARE
+    return _SHARE_BEFORE_SHARING if sharing.may_gain(question.problem, workload) else _EXACT_SHARE
+
+
+def exact_race(question: Question, budget: Budget) -> tuple[Workload, list[Candidate], Race]:
     """Profiles the serial run, lists all modes, and races the exact ones if rounds are short enough. Raises Error."""
     # Timing the serial run and racing it once take four of its rounds, and a search needs the rest of the budget.
-    most_seconds = math.inf if question.target is None else share * budget.seconds / 5
+    most_seconds = math.inf if question.target is None else soonest.EXACT_SHARE * budget.seconds / 5
     try:
         workload = workloads.measure_or_shorten(question.problem, budget, most_seconds)
     except OutOfTime:
@@ -100,6 +111,7 @@ def exact_race(question: Question, budget: Budget, share: float) -> tuple[Worklo
     if workload.shortened_to is not None:
         return workload, modes, Race(question.problem, "", budget)
     exact = [one for one in modes if one.exact]
+    share = _race_share(question, workload)
     return workload, modes, race_exact(question.problem.without_length(), workload, exact, budget, share)
 
 
@@ -108,17 +120,17 @@ def advise(question: Question) -> Record:
     question.problem.check()
     budget = Budget(question.seconds)
     loads = [checks.other_load()]
-    share = 0.7 if question.target is None else soonest.EXACT_SHARE
-    workload, modes, race = exact_race(question, budget, share)
+    workload, modes, race = exact_race(question, budget)
+    share = _race_share(question, workload)
     exact = [one for one in modes if one.exact]
     loads.append(checks.other_load())
-    if race.barred and set(exact) - race.barred.keys() <= race.failures.keys():
-        raise Error(f"no mode with a worker for each environment can run: {next(iter(race.failures.values()))}", 1)
     # The serial run alone decides only where no other mode can run.
     working = race.speeds.keys() - race.failures.keys()
     decided = len(working) > 1 or working == set(exact) - race.failures.keys()
     reproducibility = {race.leader(): checks.reproducibility(race)} if decided else {}
     # The leader is launched again here, so it can still fail and lose its place.
+    sharing_share = _EXACT_SHARE if question.target is None else soonest.SHARING_SHARE
+    offers = {race.leader(): sharing.offer(question, workload, race, sharing_share)} if decided else {}
     changing_learning = soonest.changing_learning(question, workload, modes, race, decided)
     measured = _measured(question, workload, race)
     too_small = len(race.speeds.get(SERIAL, ())) < FEWEST_LAUNCHES
@@ -138,6 +150,7 @@ def advise(question: Question) -> Record:
         if too_small
         else None,
         "reproducibility": reproducibility.get(race.leader()) if decided else None,
+        "shared_processes": offers.get(race.leader()) if decided else None,
         "machine_load": checks.machine_load(loads),
         "model_error": {"median": statistics.median(errors), "largest": max(errors), "modes": len(errors)}
         if errors

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import asdict, dataclass, field, replace
 
-from prl.advice import checks
+from prl.advice import checks, sharing
 from prl.advice import workload as workloads
 from prl.advice.batches import Space
 from prl.advice.candidates import Batches
@@ -17,7 +17,7 @@ from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.advice.question import Question, estimate, named
 from prl.advice.race import Race
 from prl.advice.trials import Trials
-from prl.advice.workload import Workload, separates_instances
+from prl.advice.workload import Workload
 from prl.env_host import pickled
 from prl.errors import Error
 from prl.executable import interpreter
@@ -44,6 +44,7 @@ class Subject(Trials):
     workload: Workload
     budget: Budget
     python: Interpreter
+    needs_subprocesses: bool = False
     description: Record = field(default_factory=dict)
     keywords: dict[str, str] = field(default_factory=dict)
     left_out: list[str] = field(default_factory=list)
@@ -84,7 +85,7 @@ class Subject(Trials):
             Setup(one.environments, one.steps - one.steps % one.environments, one.minibatch, subprocesses, count)
             for one in self.batches()
             for subprocesses in (False, True)[: one.environments]
-            if subprocesses or not separates_instances(self.space.workload(one))
+            if subprocesses or one.environments == 1 or not self.needs_subprocesses
             for count in threads
         ]
 
@@ -197,8 +198,9 @@ def subject_of(problem: Problem, trainer: str, budget: Budget) -> Iterator[Subje
     words = ["--env", environment if ":" in environment else f"gym:{environment}", *without(problem.words, "--env")]
     problem = Problem(problem.program, (*words, *["--preset", _PRESETS[trainer]] * ("--preset" not in own)))
     workload = workloads.measure_or_shorten(problem, Budget(min(30.0, budget.seconds)), most_seconds=0.25)
+    needs_subprocesses = not sharing.seems_harmless(problem, workload, budget)
     with Interpreter(interpreter(own.get("--python", ""))) as python:
-        yield Subject(trainer, problem, workload, budget, python)
+        yield Subject(trainer, problem, workload, budget, python, needs_subprocesses)
 
 
 def advise_for(question: Question, trainer: str) -> Record:
@@ -224,6 +226,7 @@ def advise_for(question: Question, trainer: str) -> Record:
         "with_own_batches": rows[winners[1]] if len(winners) > 1 else None,
         "advised": rows[winners[0]],
         "measured": list(rows.values()),
+        "needs_subprocesses": subject.needs_subprocesses,
         "left_out": subject.left_out,
         "not_run": [{**asdict(one), "failure": why} for one, why in subject.failures.items()],
         "budget_too_small": rows[winners[0]]["passes"] < FEWEST_LAUNCHES,

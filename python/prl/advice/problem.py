@@ -27,6 +27,11 @@ class Problem:
         """The names of the options on the command line or in the --config file. The program reports a bad file."""
         return set(given(self.words))
 
+    def replay_check(self) -> str:
+        """The option by which the user asks for the replay check, or ''. The program reads its value."""
+        value = given(self.words).get("--replay-check", "false")
+        return "" if value.lower() == "false" else f"--replay-check={value}"
+
     def check(self) -> None:
         for name in sorted(self.names() & {*MODE_OPTIONS, "--learner-threads", *_FILES}):
             raise Error(f"advise makes its own short runs and chooses their modes: leave {name} out")
@@ -39,9 +44,14 @@ class Problem:
         return Problem(self.program, tuple(without(self.words, "--steps", "--rounds")))
 
     def launch(self, options: str, seconds: float, command: str = "train") -> Record:
-        """Runs prl with the user's options, overridden by `options`, for its record. Raises Error and OutOfTime."""
+        """Runs prl with the user's options, overridden by `options`, for its record. Raises Error and OutOfTime.
+
+        One replay check is enough, so only a launch with `replay_check()` as its `options` runs it.
+        """
         if seconds <= 0:
             raise OutOfTime
+        if self.replay_check():
+            options = f"--replay-check false {options}"
         with tempfile.TemporaryDirectory() as folder:
             record = Path(folder, "record.json")
             words = [command, *self.words, *options.split(), "--progress", "none", "--record", str(record)]

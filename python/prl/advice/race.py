@@ -11,10 +11,10 @@ from itertools import accumulate, zip_longest
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.model import Machine, has_idle_learners, round_seconds, speedup
 from prl.advice.problem import Budget, Problem
-from prl.advice.workload import SERIAL_SHARE, Workload, launch_seconds, separates_instances
+from prl.advice.workload import SERIAL_SHARE, Workload, launch_seconds
 from prl.errors import Error
 from prl.measuring import race as measuring
-from prl.measuring.ranking import MIXES_INSTANCES, Standings, rank
+from prl.measuring.ranking import Standings, rank
 from prl.modes import FEWEST_LAUNCHES, times_as_fast
 from prl.options import typed
 from prl.records import Record
@@ -56,7 +56,6 @@ class Race:
     failures: dict[Candidate, str] = field(default_factory=dict)
     digests: dict[Candidate, list[str]] = field(default_factory=dict)
     records: dict[Candidate, list[Record]] = field(default_factory=dict)  # only the fields that losses need
-    barred: dict[Candidate, str] = field(default_factory=dict)  # why a mode is timed but may not win
     _seconds: dict[Candidate, float] = field(default_factory=dict)
     _finalists: list[Candidate] = field(default_factory=list)
     _race: _RaceOfModes = field(default_factory=_RaceOfModes)
@@ -143,13 +142,12 @@ class Race:
         """The modes that were never dropped, or all modes if one of those has failed. The best score comes first."""
         passes = max(map(len, self.speeds.values()))
         finalists = self._finalists or [mode for mode, speeds in self.speeds.items() if len(speeds) == passes]
-        ranked = self._standings.ranked(finalists if self.failures.keys().isdisjoint(finalists) else self.speeds)
-        return sorted(ranked, key=lambda mode: mode in self.barred)
+        return self._standings.ranked(finalists if self.failures.keys().isdisjoint(finalists) else self.speeds)
 
     def _rank(self, running: Sequence[Candidate]) -> Standings[Candidate]:
         modes = {mode: typed(mode.mode.options.split()) for mode in self.speeds}
         dropped = {mode: "it fell behind in the race" for mode in modes if mode not in (*running, SERIAL)}
-        return rank(modes, SERIAL, self._standings.speedup, dropped | self.failures | self.barred)
+        return rank(modes, SERIAL, self._standings.speedup, dropped | self.failures)
 
     def standings(self) -> Standings[Candidate]:
         return self._rank(self._remaining())
@@ -191,10 +189,9 @@ def contenders(workload: Workload, modes: Sequence[Candidate]) -> list[Candidate
 
 def survivors(race: Race, running: Sequence[Candidate], passes: int) -> list[Candidate]:
     """Successive halving: the launches go to the modes that are hardest to tell apart."""
-    rivals = [one for one in running if one not in race.barred] or running
     # A launch is only ever disturbed towards slow, so a mode's best one decides whether it has fallen behind.
-    line = max(statistics.median(race.speeds[one]) for one in rivals) * (_BEHIND if passes > 1 else 0.6)
-    close = sorted((one for one in rivals if max(race.speeds[one]) >= line), key=race.score, reverse=True)
+    line = max(statistics.median(race.speeds[one]) for one in running) * (_BEHIND if passes > 1 else 0.6)
+    close = sorted((one for one in running if max(race.speeds[one]) >= line), key=race.score, reverse=True)
     kept = close[: _KEPT_AFTER_PASS.get(passes)]
     return [one for one in running if one in kept or (one == SERIAL and passes < FEWEST_LAUNCHES)]
 
@@ -221,9 +218,6 @@ def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate],
     # A race with a small share of the budget has shorter launches.
     own = Budget(budget.seconds * min(1.0, 2 * share))
     race = Race(problem, length_of_launch(workload, next(iter(waiting), SERIAL), own), budget)
-    if separates_instances(workload) and SERIAL not in modes:
-        race.barred = {one: MIXES_INSTANCES for one in (SERIAL, *modes) if one.workers < workload.environments}
-        waiting.sort(key=race.barred.__contains__)
     # The first pass may take half of the time.
     costs = accumulate(
         _least_launch_seconds(workload, one, launch_seconds(own)) for one in [SERIAL, *waiting[:_MOST_CONTENDERS]]

@@ -21,6 +21,7 @@ from prl.records import Record
 
 # The shares of the budget at which each stage ends, when there is a target. Fresh seeds get the rest.
 EXACT_SHARE, _INEXACT_SHARE, _SEARCH_SHARE = 0.17, 0.21, 0.6
+SHARING_SHARE = 0.25  # only for Python environments, whose inexact modes have no race before the search
 _WITHOUT_WINNER_SHARE = 0.94  # the share of a search that has nothing to confirm yet
 _PAIRS_TO_TELL = 6
 

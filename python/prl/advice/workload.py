@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import math
-import os
 import statistics
 import sys
-from collections.abc import Container
 from dataclasses import dataclass, field, replace
 
 from prl import core_distance
@@ -19,10 +17,6 @@ from prl.thread_traits import work_seconds
 # Two whole serial rounds may take this share of the budget. Slower steps are timed in shortened rounds.
 SERIAL_SHARE = 0.3
 _SHORT_ROUND_SECONDS = 5.0
-INSTANCES_STILL_SHARE = (
-    "The replay check failed, but instances share processes here, because --workers or the limit on workers allows "
-    "fewer than --envs. If they disturb each other, give fewer --envs, or as many --workers."
-)
 _STEADY = "--evaluate-every 0 --final-episodes 0 --warmup-rounds 1"
 
 
@@ -73,17 +67,6 @@ class Workload:
         return steps_block(self.profile)
 
 
-def separates_instances(workload: Workload) -> bool:
-    """Whether each environment needs its own worker. If no episode repeats, nothing shows that sharing is safe."""
-    return bool(workload.profile.get("replay_warning")) and workload.environments > 1
-
-
-def replay_check_options(given: Container[str]) -> list[str]:
-    """The options that give one launch the replay check, unless the user has chosen. Other launches omit it."""
-    has_chosen = "--replay-check" in given or os.environ.get("PRL_REPLAY_CHECK") == "false"
-    return [] if has_chosen else ["--replay-check", "true"]
-
-
 def steps_block(profile: Record) -> bool:
     """Whether steps mostly block. The threshold is low, as a Python step also waits for its interpreter to wake."""
     return bool(profile.get("cpu_share", 1.0) < 0.7)
@@ -96,7 +79,7 @@ def launch_seconds(budget: Budget) -> float:
 
 def _profile(problem: Problem, budget: Budget) -> Record:
     budget.say("profiling steps, resets and a serial round")
-    profile = problem.launch(" ".join(replay_check_options(problem.names())), budget.left(), "profile")
+    profile = problem.launch(problem.replay_check(), budget.left(), "profile")
     if seconds := profile.get("replay_seconds"):
         budget.say(f"the replay check took {seconds:.2f} s, and its verdict is '{profile['replay_check']}'")
     for warning in profile["warnings"]:

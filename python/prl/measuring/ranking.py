@@ -21,7 +21,6 @@ from prl.statistics import Estimate
 # How many times as fast the first is as the second in their pairs, with an interval that holds for so many rivals.
 PairedRatio = Callable[[Key, Key, int], Estimate | None]
 Settings = Mapping[str, Any]
-MIXES_INSTANCES = "it puts several instances of an environment that failed the replay check into one process"
 TOO_FEW_PAIRS = f"it has fewer than {FEWEST} timings"
 
 # With fewer pairs, a victory rests mostly on the scatter that victory.py assumes.
@@ -74,10 +73,7 @@ def _complexity(settings: Settings) -> tuple[int, ...]:
 def rank(
     modes: Mapping[Key, Settings], baseline: Key, ratio: PairedRatio[Key], excluded: Mapping[Key, str] | None = None
 ) -> Standings[Key]:
-    """`modes` has each rival's options or its record's configuration. `excluded` has the caller's own reasons.
-
-    An excluded baseline is still what the gains are measured against, but it neither wins nor beats a mode.
-    """
+    """`modes` has each rival's options or its record's configuration. `excluded` has the caller's own reasons."""
     reasons = dict(excluded or {})
     gains = {}
     for mode in modes:
@@ -91,10 +87,9 @@ def rank(
     if not gains:
         return Standings(None, (), reasons, frozenset())
 
-    ranked_baseline = [] if baseline in reasons else [baseline]
     victories = set()
     sweeps = set()
-    for first, second in permutations([*ranked_baseline, *gains], 2):
+    for first, second in permutations([baseline, *gains], 2):
         lead = ratio(first, second, len(gains))
         if lead is not None and is_victory(lead):
             victories.add((first, second))
@@ -107,7 +102,7 @@ def rank(
         # Scattered timings keep a mode unbeaten, so one that is shown to beat the baseline comes before it.
         return mode in lost_every_pair, (mode, baseline) not in victories, _complexity(modes[mode]), -gains[mode]
 
-    order = [*ranked_baseline, *sorted(gains, key=preference)]
+    order = [baseline, *sorted(gains, key=preference)]
     # Pairs from different passes can make a circle of victories, which leaves nobody unbeaten.
     winner, *tied = [mode for mode in order if mode not in beaten] or order
     challengers = [mode for mode in gains if winner == baseline and (mode, baseline) in sweeps]

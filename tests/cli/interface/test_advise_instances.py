@@ -1,0 +1,100 @@
+"""Advice and studies on a user's instances: the replay check only on request, and no sharing that changes a result."""
+
+import sys
+
+import pytest
+from program import PRL, ROOT
+from scripted_advice import advise
+
+from experiments.costs.calibration import StepCosts
+from experiments.reproduce import load_task, parse_arguments
+from prl.advice import problem as problems
+from prl.advice import sharing, workload
+from prl.advice.candidates import SERIAL
+from prl.advice.other_trainers import subject_of
+from prl.advice.problem import Budget, Problem
+from prl.advice.question import Question
+from prl.advice.race import Race
+from prl.options import given
+
+pytestmark = pytest.mark.preloaded("gymnasium")
+
+ENVIRONMENTS = f"py:{ROOT}/tests/support/replay_envs.py"
+SMALL = "--algorithm a2c --envs 2 --steps-per-round 32"
+UNREPEATABLE = f"--env {ENVIRONMENTS}:Days {SMALL}"
+
+
+@pytest.fixture
+def checked_launches(tmp_path, monkeypatch):
+    """The commands, such as 'profile', of the launches that have the replay check."""
+    monkeypatch.chdir(tmp_path)
+    commands = []
+
+    class Child(problems.Child):
+        def __init__(self, words, seconds):
+            if given(words).get("--replay-check", "").lower() == "true":
+                commands.append(words[1])
+            super().__init__(words, seconds)
+
+    monkeypatch.setattr(problems, "Child", Child)
+    return commands
+
+
+@pytest.mark.parametrize(("option", "expected"), [("", []), ("--replay-check true", ["profile"])])
+def test_advice_runs_the_check_once_and_only_on_request(monkeypatch, checked_launches, option, expected):
+    found = advise(monkeypatch, f"{UNREPEATABLE} --budget 5s {option}", launch_seconds=1)
+    assert checked_launches == expected
+    assert bool(found["workload"]["profile"]["replay_warning"]) == bool(expected)
+
+
+@pytest.mark.parametrize("option", ["", "replay-check = true,", 'config = "check.toml",'])
+def test_a_study_runs_the_check_once_and_only_on_request(tmp_path, monkeypatch, checked_launches, option):
+    monkeypatch.setattr("experiments.planning.runner_check.ask_runner", lambda *_: {})
+    (tmp_path / "check.toml").write_text("replay_check = true")
+    cells = 'serial = {}, threads = { collect = "threads", workers = 2 }'
+    study = f'options = {{ {option} env = "{ENVIRONMENTS}:Days", envs = 2 }}\ngroups.speed.cells = {{ {cells} }}'
+    (tmp_path / "own.toml").write_text(study)
+    task = load_task(parse_arguments(f"--prl {PRL} --study own.toml --output own".split()))
+    expect_checks(task, checked_launches, 1 if option else 0)
+
+
+def test_a_problems_study_runs_a_requested_check_once(monkeypatch, checked_launches):
+    monkeypatch.setattr("experiments.problem.design.ask_runner", lambda *_: {})
+    options = f"--prl {PRL} {UNREPEATABLE} --replay-check true --budget 1h --output out"
+    expect_checks(load_task(parse_arguments(options.split())), checked_launches, 1)
+
+
+def expect_checks(task, checked_launches, count):
+    (study,) = task.studies
+    assert checked_launches == ["profile"] * count
+    assert sum("seed" in note and "Days" in note for note in study.left_out) == count
+    runs = [run for stage in study.stages(task.profile, task.build, StepCosts()) for run in stage.runs]
+    assert {given(run.arguments).get("--replay-check", "false") for run in runs} == {"false"}
+
+
+@pytest.mark.parametrize(("world", "is_offered"), [("self", True), ("process", False)])
+def test_instances_that_share_state_get_no_offer_to_share_a_process(tmp_path, monkeypatch, world, is_offered):
+    monkeypatch.chdir(tmp_path)
+    real_launch = Problem.launch
+
+    def launch(problem, options, seconds):
+        speed = 200.0 if "--instances-per-process" in options else 100.0
+        return real_launch(problem, options, seconds) | {"steps_per_second": speed}
+
+    monkeypatch.setattr(Problem, "launch", launch)
+    monkeypatch.setattr(sharing, "_MOST_PAIRS", 3)
+    problem = Problem(PRL, tuple(f"--env {ENVIRONMENTS}:Side --env-arg world={world} {SMALL}".split()))
+    race = Race(problem, "--rounds 2 --final-episodes 0", Budget(600))
+    race.run_pass([SERIAL], 1.0)
+    profile = {"simulator": "Python", "configuration": race.configurations[SERIAL]}
+    cheap = workload.Workload("", 2, 32, 1e-4, 1e-4, 1, 2, profile)
+    assert bool(sharing.offer(Question(problem, 600), cheap, race, 1.0)) == is_offered
+
+
+@pytest.mark.parametrize(("world", "subprocesses"), [("self", {False, True}), ("process", {True})])
+def test_another_trainer_gets_subprocesses_for_instances_that_share_state(tmp_path, monkeypatch, world, subprocesses):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("prl.advice.other_trainers.Subject._run", lambda *_: {})
+    words = f"--env {ENVIRONMENTS}:Side --env-arg world={world} --n_envs 4 --n_steps 32 --python {sys.executable}"
+    with subject_of(Problem(PRL, tuple(words.split())), "gymnasium", Budget(600)) as subject:
+        assert {setup.subprocesses for setup in subject.setups([1])} == subprocesses
