@@ -115,7 +115,7 @@ def _without_replay_check(cell: StudyCell) -> StudyCell:
 
 
 def with_replay_check(study: Study, profile: Profile, build: Build) -> Study:
-    """Moves a requested replay check out of the runs, and runs it once for each environment. The page has its warnings."""
+    """Runs a requested replay check once for each environment instead of in every run. The page has its warnings."""
     answers: dict[tuple[str, ...], Record] = {}
     served = []
     for cell, run in _first_runs(study, profile, build):

@@ -17,7 +17,8 @@ from prl.records import Record
 _OPTION = "--instances-per-process"
 # Sharing saves a switch between processes in each step, which no race can show beside more work than this.
 _COSTLY_STEP_SECONDS = 500e-6
-_MOST_PAIRS = 6
+_FEWEST_PAIRS = 5  # unless the budget ends first
+_MOST_PAIRS = 15
 _SHORT_TRIAL_SECONDS = 2.0
 _FEWEST_TRIAL_STEPS = 16
 _MOST_TRIAL_STEPS = 256
@@ -47,14 +48,14 @@ def offer(question: Question, workload: Workload, exact: Race, share: float) -> 
     exact.budget.say("timing instances that share a process")
     shared = replace(leader, instances_per_process=count)
     race = Race(exact.problem, exact.options, exact.budget)
-    for _ in range(_MOST_PAIRS):
+    for pairs in range(1, _MOST_PAIRS + 1):
         has_run = race.run_pass([shared, leader], share)
         if leader in race.failures:
             exact.failures[leader] = race.failures[leader]
         # A vector factory refuses the option, and so ends the trial here.
         if race.failures or digests.union(*race.digests.values()) != digests:
             return None
-        if not has_run:
+        if not has_run or (pairs >= _FEWEST_PAIRS and is_victory(race.ratio(shared, leader))):
             break
     if len(race.speeds) < 2:
         return None
