@@ -40,6 +40,12 @@ file(READ ${keywords_file} keywords)
 file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/sb3_keywords_text.hpp @ONLY
   CONTENT "#pragma once\ninline constexpr const char* kSb3KeywordsText = R\"toml(@keywords@)toml\";\n")
 
+set(secret_names_file ${CMAKE_SOURCE_DIR}/python/prl/secret_names.txt)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${secret_names_file})
+file(STRINGS ${secret_names_file} secret_names)
+file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/secret_names_text.hpp @ONLY
+  CONTENT "#pragma once\ninline constexpr const char* kSecretNamesText = R\"regex(@secret_names@)regex\";\n")
+
 # Puts cells together. The library is apart from the program, so that tests and benchmarks can run cells in process.
 add_library(prl_runner STATIC ${sources} $<TARGET_OBJECTS:prl_runner_cold>)
 target_link_libraries(prl_runner PUBLIC ${libraries})

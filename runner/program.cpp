@@ -152,6 +152,9 @@ struct CommandLine {
     evaluate->add_option("--env", o.environment, "environment; a Python one must be named [the policy's own]")
         ->type_name("NAME");
     add_environment_options(*evaluate, o.environment_options);
+    evaluate->get_option("--first-worker-index")->default_str("above the training's")->each([&o](const std::string&) {
+      o.first_worker_index_given = true;
+    });
     add_network_options(*evaluate, o.module);
     add_value(*evaluate, "--episodes", o.episodes, "N", "episodes of each policy");
     add_value(*evaluate, "--seed", o.seed, "N", "seed of start states and samples")->check(seed_number());

@@ -18,6 +18,7 @@ import pytest
 ROOT = Path(__file__).resolve().parents[1]
 PRL = str(Path(os.environ.get("PRL_BUILD_DIR", ROOT / "build")).resolve() / "prl")
 NODES = ["n1", "n2"]
+HOSTS = ["host0", "host1"]  # as records name them
 PATIENCE_SECONDS = 600
 CHEAP_TRAINING = "--algorithm a2c --env CartPole-v1 --envs 4 --steps-per-round 20"
 STUDY = """
@@ -96,7 +97,7 @@ def test_a_job_that_is_cancelled_in_a_long_update_is_saved() -> None:
     shell(f"scancel {job}")
     assert final_state(job) == "CANCELLED"
     record = read(f"run-{job}.json")
-    assert record["interrupted"] and record["hosts"] == NODES
+    assert record["interrupted"] and record["hosts"] == HOSTS
     shell(f'"$PRL" evaluate --policy run-{job}.policy --episodes 1')
     one_more_round = f"--stop-after {record['counts']['rounds'] + 1}"
     resumed = serial_digest(f"--resume run-{job}.checkpoint --collect serial {one_more_round}")
@@ -116,7 +117,7 @@ def test_a_requeued_job_ends_like_an_uninterrupted_one(cause: str) -> None:
     shell(f"scontrol update job={job} TimeLimit=60")
     assert final_state(job) == "COMPLETED", job_log()
     record = read(f"run-{job}.json")
-    assert record["hosts"] == NODES and not record["interrupted"]
+    assert record["hosts"] == HOSTS and not record["interrupted"]
     assert record["curve"][0] == first["curve"][0], "a run that began anew would have other seconds"
     assert record["parameters_digest"] == serial_digest(training)
 
@@ -129,7 +130,7 @@ def reproduce(options: str) -> dict[str, dict[str, Any]]:
     records = {}
     for run in plan["runs"]:
         record = read(Path("out/records", run["record"]))
-        assert record["hosts"] == NODES[: plan["cells"][run["cell"]].get("hosts", 1)], run["cell"]
+        assert record["hosts"] == HOSTS[: plan["cells"][run["cell"]].get("hosts", 1)], run["cell"]
         records[run["cell"].rpartition(".")[2].removeprefix("speed-")] = record
     return records
 
@@ -137,7 +138,8 @@ def reproduce(options: str) -> dict[str, dict[str, Any]]:
 def test_a_study_spans_both_nodes_only_where_it_should() -> None:
     Path("study.toml").write_text(STUDY)
     records = reproduce("--study study.toml")
-    placements = {"one-host": ["n1", "n1"], "two-hosts": NODES, "actors": ["n1", *NODES], "server": ["n1", *NODES]}
+    three_ranks = ["host0", *HOSTS]
+    placements = {"one-host": ["host0", "host0"], "two-hosts": HOSTS, "actors": three_ranks, "server": three_ranks}
     for name, hosts in placements.items():
         assert [rank["host"] for rank in records[name]["ranks"]] == hosts
     assert records["two-hosts"]["parameters_digest"] == records["serial"]["parameters_digest"]
@@ -147,7 +149,7 @@ def test_a_study_spans_both_nodes_only_where_it_should() -> None:
 def test_the_tables_of_a_python_environment_span_both_nodes() -> None:
     Path("my_env.py").write_text((ROOT / "examples/my_env.py").read_text())
     records = reproduce("--env py:my_env.py:MyEnv --algorithm a2c --envs 4 --budget 2m")
-    assert NODES in [record["hosts"] for record in records.values()]
+    assert HOSTS in [record["hosts"] for record in records.values()]
     rows = [row for table in Path("out").rglob("*.csv") for row in csv.DictReader(table.read_text().splitlines())]
     assert {"1", "2"} <= {row.get("hosts") for row in rows}
 
@@ -155,7 +157,7 @@ def test_the_tables_of_a_python_environment_span_both_nodes() -> None:
 def test_the_emulated_link_works_inside_a_job() -> None:
     program = f'PYTHONPATH="$ROOT" {shlex.quote(sys.executable)} -m experiments.hosts.run --prl "$PRL"'
     run_in_allocation(f"{program} {CHEAP_TRAINING} --rounds 2 --collect mpi --record run.json")
-    assert read("run.json")["hosts"] == ["hosta", "hostb"]
+    assert read("run.json")["hosts"] == HOSTS
 
 
 @pytest.mark.parametrize("plugin", ["none", "pmix"])
@@ -168,5 +170,5 @@ def test_commands_run_in_an_interactive_shell(plugin: str) -> None:
     ]
     shell(f"script -qec 'srun -N2 -n2 --mpi={plugin} --pty bash --norc' /dev/null", " && ".join(commands) + "; exit\n")
     for record in (read("mpirun.json"), read("srun.json")):
-        assert record["hosts"] == NODES
+        assert record["hosts"] == HOSTS
         assert record["parameters_digest"] == read("alone.json")["parameters_digest"]

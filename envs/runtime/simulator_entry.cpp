@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 
 #include <algorithm>
+#include <limits>
 #include <mutex>
 #include <new>
 #include <string_view>
@@ -34,9 +35,6 @@ std::vector<std::vector<EpisodeRange>> deal_episodes(EpisodeRange episodes, cons
   return batches;
 }
 
-// A table's episodes are cut after this many steps if they have been seen to end by themselves after the usual limit.
-constexpr int kLongestSelfEndedEpisode = 20'000;
-
 // What play() is asked, apart from the episodes.
 struct PlayedPolicy {
   const NetworkLayout& layout;
@@ -44,11 +42,6 @@ struct PlayedPolicy {
   std::uint64_t seed = 0;
   EvaluationAction mode = EvaluationAction::kMean;
   const std::atomic<bool>* stop = nullptr;
-};
-
-struct LimitedEpisodes {
-  PlayedEpisodes played;  // empty after a failure
-  bool any_cut = false;
 };
 
 using CauseHash = std::atomic<std::size_t>;
@@ -107,6 +100,8 @@ class SimulatorEntry final : public EnvironmentEntry {
   void set_instances(const EvaluationInstances& instances) const {
     const std::lock_guard lock(mutex_);
     instances_ = instances;
+    // A policy that circles at one point of a curve mostly does so at the next, and waiting would stall the training.
+    impatient_.store(has_given_up_.load() && !instances.is_final);
   }
 
   EnvironmentWarnings* warnings() const override { return context_.backend.warnings.get(); }
@@ -129,41 +124,21 @@ class SimulatorEntry final : public EnvironmentEntry {
   PlayedEpisodes play_to_their_ends(const PlayedPolicy& policy, EpisodeRange episodes) const {
     EvaluationSimulators simulators = take_idle();
     if (simulators.empty()) simulators = start_or_fall_back(episodes.count, *policy.stop);
-    int longest = longest_episode();
-    LimitedEpisodes result = play_batches(policy, simulators, episodes, longest);
-    // The built-in tasks, whose state prl can save, have no late end.
-    const bool may_end_later = longest == kLongestTableEpisode && context_.backend.info.state_bytes == 0;
-    if (result.any_cut && may_end_later && cut_episode_ends_later(policy, simulators)) {
-      longest = kLongestSelfEndedEpisode;
-      result = play_batches(policy, simulators, episodes, longest);
-    }
-    if (result.played.returns.empty()) return {};
-    if (result.any_cut) warn_of_cut_episode(longest);
+    PlayedEpisodes played = play_batches(policy, simulators, episodes);
+    if (played.returns.empty()) return {};
     const std::lock_guard lock(mutex_);
     idle_.push_back(std::move(simulators));
-    return result.played;
+    return played;
   }
 
-  // Tells a long episode from a walk in a circle. Every part of an evaluation tries the same episodes, so all agree.
-  bool cut_episode_ends_later(const PlayedPolicy& policy, const EvaluationSimulators& simulators) const {
-    const auto is_cut = [&](int episode, int longest) {
-      const LimitedEpisodes result = play_batches(policy, simulators, {episode, 1}, longest);
-      if (result.played.returns.empty()) throw EnvironmentStopped();  // its failure has been told
-      return result.any_cut;
-    };
-    for (int episode = 0; episode < kEvaluationBatch; ++episode) {
-      if (is_cut(episode, kLongestTableEpisode)) return !is_cut(episode, kLongestSelfEndedEpisode);
-    }
-    return false;
-  }
-
-  LimitedEpisodes play_batches(const PlayedPolicy& policy, const EvaluationSimulators& simulators,
-                               EpisodeRange episodes, int longest) const {
+  PlayedEpisodes play_batches(const PlayedPolicy& policy, const EvaluationSimulators& simulators,
+                              EpisodeRange episodes) const {
     const EnvironmentInfo& info = context_.backend.info;
-    const bool limited = context_.backend.impose_time_limit || info.time_limit >= longest;
+    const int longest = longest_episode();
+    const bool limited = context_.backend.impose_time_limit || info.time_limit >= longest || is_own_table();
     const SimulatorEnvSetting setting{.observation_size = info.step_observation_size(),
                                       .action_size = info.action_size(),
-                                      .time_limit = limited ? info.time_limit : longest,
+                                      .time_limit = limited && info.time_limit > 0 ? info.time_limit : longest,
                                       .episodes = 1,
                                       .seed = policy.seed,
                                       .purpose = RandomPurpose::kEvaluationReset,
@@ -179,7 +154,7 @@ class SimulatorEntry final : public EnvironmentEntry {
     const auto play_with = [&](int index) {
       const std::shared_ptr<Simulator>& simulator = simulators[static_cast<std::size_t>(index)];
       for (const EpisodeRange range : batches[static_cast<std::size_t>(index)]) {
-        if (failed.load()) return;
+        if (failed.load() || any_cut.load()) return;
         SimulatorVectorEnv environments(simulator, setting, range.first, range.count);
         const int offset = range.first - episodes.first;
         AgentReturnCounter counted(environments, policy.layout,
@@ -202,7 +177,8 @@ class SimulatorEntry final : public EnvironmentEntry {
       }
     });
     if (failed.load()) return {};
-    return {std::move(played), any_cut.load()};
+    if (any_cut.load()) give_up(played, longest);
+    return played;
   }
 
   // A machine may have only so many ports, licences or robots, and a factory only so many files.
@@ -215,22 +191,23 @@ class SimulatorEntry final : public EnvironmentEntry {
     // The user has asked for no more instances than the training had, and a constructor may wait for a free licence.
     const bool replaces_training = plan.closes_training && plan.count > 0 && plan.count <= plan.fallback;
     if (falls_back && replaces_training) context_.backend.close_all();
+    const int first = next_number_.fetch_add(wanted);
     try {
-      return start_simulators(next_number_.fetch_add(wanted), wanted, stop);
+      return start_simulators(first, wanted, stop);
     } catch (const EnvironmentError& error) {
       if (!falls_back) throw;
       if (plan.closes_training) context_.backend.close_all();
-      EvaluationSimulators simulators = start_while_possible(std::min(wanted, plan.fallback), stop);
-      warn_of_reused_numbers(wanted, simulators.size(), error.what());
+      EvaluationSimulators simulators = start_while_possible(first, std::min(wanted, plan.fallback), stop);
+      warn_of_fewer_instances(wanted, simulators.size(), error.what());
       return simulators;
     }
   }
 
   // Each instance has an interpreter of its own, so that the first failure leaves the earlier ones running.
-  EvaluationSimulators start_while_possible(int instances, const std::atomic<bool>& stop) const {
+  EvaluationSimulators start_while_possible(int first, int instances, const std::atomic<bool>& stop) const {
     EvaluationSimulators simulators;
     try {
-      for (int number = 0; number < instances; ++number) simulators.push_back(context_.backend.start(number, 1, stop));
+      for (int i = 0; i < instances; ++i) simulators.push_back(context_.backend.start(first + i, 1, stop));
     } catch (const EnvironmentError& error) {
       // With a factory that counts from 0, the instances would lack its first number.
       if (simulators.empty() || error.may_count_from_zero) throw;
@@ -238,14 +215,12 @@ class SimulatorEntry final : public EnvironmentEntry {
     return simulators;
   }
 
-  void warn_of_reused_numbers(int wanted, std::size_t made, const std::string& error) const {
+  void warn_of_fewer_instances(int wanted, std::size_t made, const std::string& error) const {
     const std::string cause = error.substr(0, error.find_first_of(";\n"));
     warnings()->raise(
         WarningKind::kFewerInstances,
-        fmt::format("the evaluation could not make {0} new instances ({2:.150}), so it uses {1}, numbered as in "
-                    "training. If the factory takes that number, the returns cover only the first {1} numbers, and "
-                    "files named by number, such as logs, are opened again and may be overwritten. If the machine "
-                    "allows no more instances, give --evaluation-envs {1}",
+        fmt::format("the evaluation could not make {0} instances ({2:.150}), so it plays its episodes on {1}: "
+                    "--evaluation-envs {1} does so at once",
                     wanted, made, cause));
   }
 
@@ -270,18 +245,23 @@ class SimulatorEntry final : public EnvironmentEntry {
     return simulators;
   }
 
+  // Only prl's own simulators can save their state.
+  bool is_own_table() const { return context_.backend.info.table_states > 0 && context_.backend.info.state_bytes > 0; }
+
   int longest_episode() const {
-    const EnvironmentInfo& info = context_.backend.info;
-    return info.table_states > 0 && info.time_limit == 0 ? kLongestTableEpisode : kLongestEvaluationEpisode;
+    constexpr int kImpatience = 100;
+    if (is_own_table()) return kLongestTableEpisode;
+    const int longest = context_.backend.info.table_states > 0 ? kLongestEvaluationOfTable : kLongestEvaluationEpisode;
+    return impatient_.load() ? longest / kImpatience : longest;
   }
 
-  void warn_of_cut_episode(int longest) const {
-    const bool is_table = context_.backend.info.table_states > 0;
-    const char* const cause = is_table ? ", as happens if a table has not learned enough and walks in a circle" : "";
-    warnings()->raise(
-        WarningKind::kCutEpisode,
-        fmt::format("an evaluation episode of {} was cut after {} steps{}; --max-episode-steps sets another limit",
-                    context_.backend.name, longest, cause));
+  void give_up(PlayedEpisodes& played, int steps) const {
+    std::ranges::fill(played.returns, std::numeric_limits<double>::quiet_NaN());
+    has_given_up_.store(true);
+    warnings()->raise(WarningKind::kCutEpisode,
+                      fmt::format("an evaluation of {} has no return, because an episode had not ended after {} steps: "
+                                  "give its time limit as --max-episode-steps",
+                                  context_.backend.name, steps));
   }
 
   // Workers often fail alike, and one traceback is enough.
@@ -300,6 +280,8 @@ class SimulatorEntry final : public EnvironmentEntry {
   const std::shared_ptr<CauseHash> last_printed_ = shared_cause_hash();
   mutable std::atomic<int> next_number_{0};  // the index of the next evaluation environment
   mutable std::atomic<int> evaluation_batch_{kEvaluationBatch};
+  mutable std::atomic<bool> has_given_up_{false};
+  mutable std::atomic<bool> impatient_{false};
 };
 
 }  // namespace

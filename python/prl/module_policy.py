@@ -55,6 +55,23 @@ def _load_tensors(file: PolicyFile, module: torch.nn.Module) -> None:
         begin = end
 
 
+def _has_text(value: Any) -> bool:
+    if isinstance(value, list | tuple):
+        return any(map(_has_text, value))
+    return not (value is None or isinstance(value, int | float))
+
+
+def _with_saved_keywords(arguments: Sequence[str], given: Mapping[str, Any]) -> dict[str, Any]:
+    """A file supplies numbers and booleans, as in prl evaluate. Text could name a file to overwrite."""
+    saved = keywords_of(arguments)
+    missing = {key: value for key, value in saved.items() if key not in given and _has_text(value)}
+    if missing:
+        raise Error(
+            f"a saved file supplies only numbers and booleans, so check and give again: network_args={missing!r}"
+        )
+    return {**saved, **given}
+
+
 def load_module(file: PolicyFile, network: Any, network_args: Any) -> torch.nn.Module:
     """Makes the module as the workers did, under the same seed, and gives it the file's tensors. Raises Error."""
     header = file.header
@@ -62,6 +79,8 @@ def load_module(file: PolicyFile, network: Any, network_args: Any) -> torch.nn.M
     texts, objects = spelled("network_args", network_args)
     factory = Factory(network, objects)
     keywords = keywords_of(texts)
+    if factory.name_for_workers().rpartition(":")[2] == stored["callable"].rpartition(":")[2]:
+        keywords = _with_saved_keywords(stored["arguments"], keywords)
     inputs = Inputs(header, torch.device("cpu"))
     imports = OwnImports(sys.path) if isinstance(network, str) else None
     try:
@@ -78,9 +97,6 @@ def load_module(file: PolicyFile, network: Any, network_args: Any) -> torch.nn.M
                 differs = Probe(module, header, inputs).differs_from(stored.get("probe"))
     except ContractError as error:
         raise Error(f"network: {error}") from None
-    if repr(sorted(keywords.items())) != repr(sorted(keywords_of(stored["arguments"]).items())):
-        arguments = json.dumps(stored["arguments"])
-        warnings.warn(f"the policy's network had the arguments {arguments}, and gets others", stacklevel=4)
     if differs:
         warnings.warn(
             "the network computes something else than it did when the policy was saved: check whether its code, its "

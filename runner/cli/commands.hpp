@@ -29,6 +29,7 @@ struct EvaluateOptions {
   EnvironmentOptions environment_options;
   bool action_given = false;
   ModuleChoice module = {};
+  bool first_worker_index_given = false;
 };
 
 struct ListOptions {

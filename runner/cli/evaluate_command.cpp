@@ -15,11 +15,15 @@
 #include "runner/cli/replay_check.hpp"
 #include "runner/cli/return_decimals.hpp"
 #include "runner/cli/run_summary.hpp"
+#include "runner/config/keyword_arguments.hpp"
 #include "runner/config/module_choice.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/io/atomic_file.hpp"
+#include "runner/io/redaction.hpp"
 #include "runner/io/run_record.hpp"
+#include "runner/io/saved_arguments.hpp"
 #include "runner/io/trained_space.hpp"
+#include "runner/loop/run_evaluation.hpp"
 #include "runner/process/interrupt.hpp"
 #include "runner/trainers/policy_comparison.hpp"
 
@@ -27,11 +31,13 @@ namespace prl {
 namespace {
 
 constexpr int kMostWorkers = 4096;
+// Policies of 0.8.0 and before do not say which numbers their training used. Few trainings have this many instances.
+constexpr int kAssumedFreeIndex = kIndicesOfRun / 2;
 
 // By name and what a policy needs of it: policies of the same environment share its interpreters.
-using OpenEnvironments =
-    std::map<std::tuple<std::string, int, bool, bool, std::string, std::string, std::string, int, bool>,
-             std::shared_ptr<const EnvironmentEntry>>;
+using OpenEnvironments = std::map<std::tuple<std::string, int, bool, bool, std::string, std::string, std::string, int,
+                                             bool, std::vector<std::string>>,
+                                  std::shared_ptr<const EnvironmentEntry>>;
 
 // Escaped as in JSON, since what a file says may hold any character.
 std::string trained_on(const Policy& policy) {
@@ -40,16 +46,34 @@ std::string trained_on(const Policy& policy) {
   return policy.environment_arguments.empty() ? name : name + " with " + Json(policy.environment_arguments).dump();
 }
 
+// The numbers of a policy's training may name its logs, which a new instance would open again.
+int first_free_index(const std::vector<Policy>& policies) {
+  int first = 0;
+  for (const Policy& policy : policies) {
+    if (!is_python_environment(policy.environment)) continue;
+    first = std::max(first, policy.free_worker_index > 0 ? policy.free_worker_index : kAssumedFreeIndex);
+  }
+  return first;
+}
+
+void add_saved(const char* option, const std::vector<std::string>& saved, std::vector<std::string>& given) {
+  require_text_arguments(option, saved, given);
+  const std::vector<std::string> supplied = arguments_without_text(saved);
+  given.insert(given.begin(), supplied.begin(), supplied.end());
+}
+
 const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOptions& options, OpenEnvironments& open) {
   if (options.environment.empty() && is_python_environment(policy.environment)) {
+    const std::string repeated = arguments_to_repeat(kEnvironmentArgument, policy.environment_arguments);
     throw UsageError(fmt::format(
-        "the policy was trained on {}, and prl imports no code that a file names: give the environment as --env",
-        trained_on(policy)));
+        "the policy was trained on {}, and prl imports no code that a file names: give the environment as --env{}",
+        trained_on(policy), repeated.empty() ? "" : ", and" + repeated));
   }
   const std::string name = options.environment.empty() ? policy.environment : options.environment;
   EnvironmentOptions given = options.environment_options;
-  if (given.max_episode_steps == 0 && same_environment(name, policy.environment)) {
-    given.max_episode_steps = policy.max_episode_steps;
+  if (is_saved_callable(policy.environment, name)) {
+    add_saved(kEnvironmentArgument, policy.environment_arguments, given.arguments);
+    if (given.max_episode_steps == 0) given.max_episode_steps = policy.max_episode_steps;
   }
   const bool asks_for_sharing = given.evaluation_instances > 1;
   if (given.evaluation_instances == 0 && is_python_environment(name)) {
@@ -63,7 +87,7 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
   space.impose_on(given);
   std::shared_ptr<const EnvironmentEntry>& entry =
       open[{name, given.max_episode_steps, given.rescale_actions, given.action_masks, given.images, given.ignored_keys,
-            given.observation_order, given.evaluation_instances, given.table}];
+            given.observation_order, given.evaluation_instances, given.table, given.keyword_arguments()}];
   if (entry == nullptr) {
     given.first_worker_index += kIndicesOfRun * static_cast<int>(open.size() - 1);
     DescribingInterpreter describing;
@@ -91,10 +115,6 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
         fmt::format("the policy was trained on {} and does not fit {}: {}", trained_on(policy), name,
                     is_python_environment(policy.environment) ? "give the same --env and --env-arg" : "omit --env"));
   }
-  if (given.keyword_arguments() != policy.environment_arguments) {
-    fmt::print(stderr, "prl: warning: the policy was trained on {}, and is evaluated with other --env-arg\n",
-               trained_on(policy));
-  }
   return *entry;
 }
 
@@ -118,12 +138,12 @@ void open_module_of(Policy& policy, const std::filesystem::path& path, const Eva
                               .stored = &stored->description(),
                               .source = path.string(),
                               .warnings = &warnings};
-  policy.network.module = open_module(options.module, options.environment_options, policy.network, purpose);
-  for (const std::string& warning : warnings) print_warning(warning);
-  if (policy.network.module->description().arguments != stored->description().arguments) {
-    print_warning(fmt::format("the policy's network had the arguments {}, and is evaluated with other --network-arg",
-                              Json(stored->description().arguments).dump()));
+  ModuleChoice choice = options.module;
+  if (is_saved_callable(stored->description().name, choice.name)) {
+    add_saved(kNetworkArgument, stored->description().arguments, choice.arguments);
   }
+  policy.network.module = open_module(choice, options.environment_options, policy.network, purpose);
+  for (const std::string& warning : warnings) print_warning(warning);
   if (options.policies.size() > 1) close_interpreters(policy.network);
 }
 
@@ -143,8 +163,9 @@ std::vector<Evaluation> evaluate_tasks(const std::vector<EvaluationTask>& tasks,
   return evaluations;
 }
 
-EvaluationTask task_of(const std::filesystem::path& path, const EvaluateOptions& options, OpenEnvironments& open) {
-  EvaluationTask task{nullptr, load_policy(path)};
+EvaluationTask task_of(Policy policy, const std::filesystem::path& path, const EvaluateOptions& options,
+                       OpenEnvironments& open) {
+  EvaluationTask task{nullptr, std::move(policy)};
   require_named_module(task.policy, options);
   task.environment = &environment_for(task.policy, options, open);
   if (has_module(task)) {
@@ -169,6 +190,17 @@ EvaluationTask task_of(const std::filesystem::path& path, const EvaluateOptions&
   return task;
 }
 
+std::vector<EvaluationTask> tasks_of(EvaluateOptions options, OpenEnvironments& open) {
+  std::vector<Policy> policies;
+  for (const std::filesystem::path& path : options.policies) policies.push_back(load_policy(path));
+  if (!options.first_worker_index_given) options.environment_options.first_worker_index = first_free_index(policies);
+  std::vector<EvaluationTask> tasks;
+  for (std::size_t i = 0; i < policies.size(); ++i) {
+    tasks.push_back(task_of(std::move(policies[i]), options.policies[i], options, open));
+  }
+  return tasks;
+}
+
 std::string action_name(const EvaluateOptions& options, const EvaluationTask& task) {
   return name_of(task.action.value_or(options.action));
 }
@@ -176,7 +208,7 @@ std::string action_name(const EvaluateOptions& options, const EvaluationTask& ta
 Json evaluation_json(const EvaluateOptions& options, const EvaluationTask& task, const Evaluation& evaluation) {
   return {{"schema_version", kSchemaVersion},
           {"kind", "evaluate"},
-          {"environment", std::string(task.environment->info().name)},
+          {"environment", redacted(task.environment->info().name)},
           {"episodes", evaluation.returns.size()},
           {"seed", options.seed},
           {"action", action_name(options, task)},
@@ -199,8 +231,8 @@ Json comparison_json(const EvaluateOptions& options, const std::vector<Evaluatio
                {"seconds", seconds}};
   json["policies"] = Json::array();
   for (std::size_t i = 0; i < tasks.size(); ++i) {
-    json["policies"].push_back({{"file", options.policies[i].string()},
-                                {"environment", std::string(tasks[i].environment->info().name)},
+    json["policies"].push_back({{"file", redacted(options.policies[i].string())},
+                                {"environment", redacted(tasks[i].environment->info().name)},
                                 {"action", action_name(options, tasks[i])},
                                 {"info", evaluations[i].info},
                                 {"agent_returns", agent_returns_json(tasks[i].environment->info(), evaluations[i])},
@@ -222,8 +254,7 @@ int run_evaluate(const EvaluateOptions& options) {
   }
   validate_module_choice(options.module);
   OpenEnvironments open;
-  std::vector<EvaluationTask> tasks;
-  for (const std::filesystem::path& path : options.policies) tasks.push_back(task_of(path, options, open));
+  const std::vector<EvaluationTask> tasks = tasks_of(options, open);
   require(options.module.name.empty() || std::ranges::any_of(tasks, has_module),
           "--network is for a policy that was trained with it, and these have prl's own networks: omit it");
   if (!options.record.empty()) check_writable(options.record);
@@ -235,11 +266,15 @@ int run_evaluate(const EvaluateOptions& options) {
   if (evaluations.empty()) return stop_requested().load() ? kExitInterrupted : kExitFailed;
   for (std::size_t i = 0; i < tasks.size(); ++i) {
     const Evaluation& own = evaluations[i];
+    if (!is_complete(own)) continue;
     const int decimals = return_decimals(own.mean(), 2);
     fmt::print("{}{}: mean return {:.{}f} over {} episodes, standard error {:.{}f}{}\n",
                several ? options.policies[i].string() + " " : "", tasks[i].environment->info().name, own.mean(),
                decimals, own.returns.size(), own.standard_error(), decimals, info_text(own));
     print_agent_returns(tasks[i].environment->info(), own);
+  }
+  if (!std::ranges::all_of(evaluations, is_complete)) {
+    throw std::runtime_error("a policy has no mean return, because an episode did not end: give --max-episode-steps");
   }
   if (!options.record.empty()) {
     const Json record = several ? comparison_json(options, tasks, evaluations, seconds)

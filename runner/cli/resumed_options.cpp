@@ -9,9 +9,11 @@
 
 #include "algorithms/networks/network_setting.hpp"
 #include "runner/cli/option_spellings.hpp"
+#include "runner/config/keyword_arguments.hpp"
 #include "runner/config/mode_fields.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/io/measured_progress.hpp"
+#include "runner/io/saved_arguments.hpp"
 #include "runner/loop/target_return.hpp"
 #include "runner/tabular/tabular_record.hpp"
 
@@ -35,9 +37,8 @@ constexpr std::array kOfEveryMode = {"preset",     "steps",         "stop_at_ret
 
 // These options are taken for a Python environment.
 constexpr std::array kOfPythonEnvironment = {
-    "autoreset",          "log_info",          "env_timeout",     "evaluation_instances",
-    "first_worker_index", "worker_index_base", "evaluation_envs", "env_close_timeout",
-    "instances_per_process"};
+    "autoreset",         "log_info",        "env_timeout",       "evaluation_instances", "first_worker_index",
+    "worker_index_base", "evaluation_envs", "env_close_timeout", "instances_per_process"};
 
 // These options say only who does the work, in the modes that are bitwise identical to the serial run.
 constexpr std::array kPlacingWork = {"--collect",    "--learner-threads",    "--agreement",
@@ -136,6 +137,15 @@ bool extends_solved_run(const Json& header, const Json& mode, const Options& typ
   return point_that_holds_target(saved, progress_from(header.at("measured")).curve) != nullptr;
 }
 
+// Typed arguments come later in the command and so prevail. Checkpoint refuses a command that has only some of the texts.
+void add_saved_arguments(const char* option, const std::vector<std::string>& saved, const Options& typed,
+                         std::vector<std::string>& words) {
+  if (!typed.contains(option)) require_text_arguments(option, saved, {});
+  for (const std::string& argument : arguments_without_text(saved)) {
+    words.push_back(fmt::format("{}={}", option, argument));
+  }
+}
+
 }  // namespace
 
 std::string resumed_algorithm(const Json& header) { return header.at("settings").at("/algorithm").get<std::string>(); }
@@ -178,11 +188,12 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
     take(settings, "/ignore_keys", "--ignore-keys", options);
     for (const char* key : kOfPythonEnvironment) take(mode, key, option_name(key), options);
   }
+  const auto environment_arguments = mode.value("environment_arguments", std::vector<std::string>());
   options["--env"] = settings.at("/environment").get<std::string>();
   if (!typed.contains("--env") && is_python_environment(options["--env"])) {
-    throw UsageError(
-        fmt::format("the checkpoint is of a Python environment, which runs only when you name it: give --env {}",
-                    settings.at("/environment").dump()));
+    throw UsageError(fmt::format(
+        "the checkpoint is of a Python environment, which runs only when you name it: give --env {}{}",
+        settings.at("/environment").dump(), arguments_to_repeat(kEnvironmentArgument, environment_arguments)));
   }
   require_same_kind_of_network(settings, typed);
   take(mode, "network_threads", "--network-threads", options);
@@ -191,12 +202,8 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
   for (const auto& [option, value] : options) {
     if (!typed.contains(option)) words.push_back(fmt::format("{}={}", option, value));
   }
-  for (const std::string& argument : mode.value("environment_arguments", std::vector<std::string>())) {
-    if (!typed.contains("--env-arg")) words.push_back("--env-arg=" + argument);
-  }
-  for (const std::string& argument : mode.value("network_arguments", std::vector<std::string>())) {
-    if (!typed.contains("--network-arg")) words.push_back("--network-arg=" + argument);
-  }
+  add_saved_arguments(kEnvironmentArgument, environment_arguments, typed, words);
+  add_saved_arguments(kNetworkArgument, mode.value("network_arguments", std::vector<std::string>()), typed, words);
   return words;
 }
 

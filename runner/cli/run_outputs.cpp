@@ -1,5 +1,7 @@
 #include "runner/cli/run_outputs.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -11,17 +13,16 @@
 #include "runner/io/accounting_record.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/checkpoint.hpp"
+#include "runner/io/saved_arguments.hpp"
+#include "runner/io/trace_file.hpp"
 #include "runner/loop/run_evaluation.hpp"
 
 namespace prl {
 namespace {
 
-// The best return before the run was resumed. It is read from the policy file, since the checkpoint may be older.
-std::optional<double> best_return_before(const std::filesystem::path& file, const RunConfiguration& c) {
-  if (file.empty() || !c.checkpoint.resumed) return std::nullopt;
+std::optional<Policy> policy_in(const std::filesystem::path& file) {
   try {
-    const Policy best = load_policy(file);
-    return same_environment(best.environment, c.environment) ? best.evaluation_return : std::nullopt;
+    return load_policy(file);
   } catch (const UsageError&) {
     return std::nullopt;
   }
@@ -33,13 +34,38 @@ RunOutputs::RunOutputs(const TrainOptions& options, const RunConfiguration& conf
     : options_(options),
       configuration_(configuration),
       command_(std::move(command)),
-      rounds_done_(rounds_done_before(configuration)),
-      best_return_(best_return_before(options.save_best_policy, configuration)) {}
+      rounds_done_(rounds_done_before(configuration)) {
+  if (configuration.checkpoint.resumed) adopt_continued_files();
+}
+
+void RunOutputs::adopt_continued_files() {
+  const RunConfiguration& c = configuration_;
+  const Checkpoint& resumed = *c.checkpoint.resumed;
+  if (same_file(c.checkpoint.resume, c.checkpoint.file)) earlier_.adopt(c.checkpoint.file);
+  const std::optional<Policy> last = policy_in(options_.save_policy);
+  if (last && resumed.has_parameters(last->parameters)) earlier_.adopt(options_.save_policy);
+  // The best return is read from the policy file, since the checkpoint may be older.
+  const std::optional<Policy> best = policy_in(options_.save_best_policy);
+  if (!best || !is_saved_callable(best->environment, c.environment)) return;
+  best_return_ = best->evaluation_return;
+  const auto is_best = [this](const CurvePoint& point) {
+    return point.evaluation && point.evaluation->mean() == best_return_;
+  };
+  if (std::ranges::any_of(resumed.reached().so_far.curve, is_best)) earlier_.adopt(options_.save_best_policy);
+}
 
 void RunOutputs::check() const {
   for (const std::filesystem::path& file : {options_.record, options_.save_policy, options_.save_best_policy,
                                             options_.trace, configuration_.checkpoint.file}) {
     if (!file.empty()) check_writable(file);
+  }
+  const RunConfiguration& c = configuration_;
+  for (const std::filesystem::path& file : {options_.save_policy, options_.save_best_policy, c.checkpoint.file}) {
+    if (!std::filesystem::exists(file)) continue;
+    const std::filesystem::path previous = previous_of(file);
+    check_writable(previous);
+    if (!same_file(previous, c.initial_policy) && !same_file(previous, c.checkpoint.learner_from)) continue;
+    throw UsageError(fmt::format("{} would be replaced by {}: rename it first", previous.string(), file.string()));
   }
 }
 
@@ -64,7 +90,13 @@ Policy RunOutputs::policy_of(std::span<const float> parameters) const {
           .observation_parts = environment_of(c).info().observation_parts,
           .ignored_keys = c.environment_options.ignored_keys,
           .evaluation_instances = is_python_environment(c.environment) ? evaluation_instances(c) : 0,
-          .dueling = dueling};
+          .dueling = dueling,
+          .free_worker_index = is_python_environment(c.environment) ? free_worker_index(c) : 0};
+}
+
+void RunOutputs::write_policy(const std::filesystem::path& file, const Policy& policy) {
+  earlier_.before_writing(file);
+  save_policy(file, policy);
 }
 
 void RunOutputs::after_evaluation(const Evaluation& evaluation, std::span<const float> parameters) {
@@ -73,7 +105,7 @@ void RunOutputs::after_evaluation(const Evaluation& evaluation, std::span<const 
   Policy best = policy_of(parameters);
   best.evaluation_return = best_return_ = evaluation.mean();
   unsaved_best_.reset();
-  if (!errors_.attempt_for_now([&] { save_policy(options_.save_best_policy, best); })) unsaved_best_ = std::move(best);
+  if (!errors_.attempt_for_now([&] { write_policy(options_.save_best_policy, best); })) unsaved_best_ = std::move(best);
 }
 
 void RunOutputs::after_round(long rounds_done, const TrainingResult& so_far, RoundRunner& rounds) {
@@ -85,21 +117,31 @@ void RunOutputs::after_round(long rounds_done, const TrainingResult& so_far, Rou
   const UntimedScope saving;
   // Asynchronous learners have gone on since the round was checked.
   if (mode_of(c).asynchronous && !all_finite(rounds.parameters())) return;
-  if (errors_.attempt_for_now([&] { save_checkpoint(c.checkpoint.file, c, {rounds_done, so_far}, rounds); })) {
-    checkpoint_round_ = rounds_done;
-  }
+  const auto save = [&] {
+    earlier_.before_writing(c.checkpoint.file);
+    save_checkpoint(c.checkpoint.file, c, {rounds_done, so_far}, rounds);
+  };
+  if (errors_.attempt_for_now(save)) checkpoint_round_ = rounds_done;
 }
 
-void RunOutputs::save_last_checkpoint(const TrainingResult& result, RoundRunner& rounds) const {
+void RunOutputs::save_last_checkpoint(const TrainingResult& result, RoundRunner& rounds) {
   const RunConfiguration& c = configuration_;
   if (c.checkpoint.file.empty() || checkpoint_round_ == rounds_done_) return;
   if (c.checkpoint.resumed && rounds_done_ == rounds_done_before(c)) {
+    earlier_.before_writing(c.checkpoint.file);
     c.checkpoint.resumed->copy_to(c.checkpoint.file);
   } else if (!result.learner_lost) {
+    earlier_.before_writing(c.checkpoint.file);
     save_checkpoint(c.checkpoint.file, c, {rounds_done_, result}, rounds);
   } else if (!checkpoint_round_) {
-    // A periodic checkpoint is whole, and no older than the user has allowed.
-    save_parameters_checkpoint(c.checkpoint.file, c, {rounds_done_, result});
+    // A periodic checkpoint is whole, and no older than the user has allowed. Any other is worth more than parameters too.
+    std::filesystem::path file = c.checkpoint.file;
+    if (std::filesystem::exists(file)) file += ".parameters";
+    if (!same_file(file, c.checkpoint.resume)) earlier_.before_writing(file);
+    save_parameters_checkpoint(file, c, {rounds_done_, result});
+    if (file == c.checkpoint.file) return;
+    fmt::print(stderr, "{} stays as it was, and {} has the last good parameters\n", c.checkpoint.file.string(),
+               file.string());
   }
 }
 
@@ -120,7 +162,7 @@ void RunOutputs::check_saved_module(std::span<const float> parameters) {
     // With the probe of the trained module, whoever loads the policy is told as well.
     Policy policy = policy_of(parameters);
     policy.network.module = std::make_shared<NetworkModule>(trained);
-    save_policy(options_.save_policy, policy);
+    write_policy(options_.save_policy, policy);
   }
   warnings_.push_back("--network " + trained.name +
                       ": the weights are saved, but will compute something else when they are loaded, because the "
@@ -129,17 +171,21 @@ void RunOutputs::check_saved_module(std::span<const float> parameters) {
 }
 
 void RunOutputs::finish(const TrainingResult& result, RoundRunner& rounds, const std::string& error) {
-  // An untrained policy is not worth the file that it would replace.
-  if (error.empty() || rounds_done_ > 0) {
-    if (!options_.save_policy.empty()) {
-      errors_.attempt([&] { save_policy(options_.save_policy, policy_of(result.parameters)); });
-    }
+  const bool in_vain = result.interrupted && rounds_done_ == rounds_done_before(configuration_);
+  const auto may_write = [in_vain](const std::filesystem::path& file) {
+    return !file.empty() && !(in_vain && std::filesystem::exists(file));
+  };
+  if (rounds_done_ > 0 && may_write(options_.save_policy)) {
+    errors_.attempt([&] { write_policy(options_.save_policy, policy_of(result.parameters)); });
+  }
+  if (rounds_done_ > 0 && may_write(configuration_.checkpoint.file)) {
     errors_.attempt([&] { save_last_checkpoint(result, rounds); });
   }
-  if (unsaved_best_) errors_.attempt([&, &best = *unsaved_best_] { save_policy(options_.save_best_policy, best); });
+  if (!options_.trace.empty() && !may_write(options_.trace)) withhold_trace();
+  if (unsaved_best_) errors_.attempt([&, &best = *unsaved_best_] { write_policy(options_.save_best_policy, best); });
   if (error.empty() && !result.interrupted) errors_.attempt([&] { check_saved_module(result.parameters); });
   if (steps_blocked(configuration_, result, contention_.total())) contention_.advise_no_fewer_threads();
-  if (options_.record.empty()) return;
+  if (!may_write(options_.record)) return;
   errors_.attempt([&] {
     record_ = record_json(command_, configuration_, describe_machine(), result);
     contention_.add_to(record_);
@@ -166,7 +212,10 @@ void RunOutputs::complete_record(const std::string& error) {
       changed = true;
     }
   }
-  if (changed) errors_.attempt([&] { write_file_atomically(options_.record, text_of(record_)); });
+  if (!changed) return;
+  std::vector<std::string> arguments = configuration_.environment_options.arguments;
+  arguments.insert(arguments.end(), configuration_.module.arguments.begin(), configuration_.module.arguments.end());
+  errors_.attempt([&] { write_file_atomically(options_.record, text_of(redacted_messages(record_, arguments))); });
 }
 
 }  // namespace prl

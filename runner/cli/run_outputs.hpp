@@ -1,4 +1,5 @@
 // The files of a training run. However the run ends, finish() writes its last good state to all of them.
+// A run that is cut short before it finishes a round replaces no file.
 #pragma once
 
 #include <optional>
@@ -8,6 +9,7 @@
 
 #include "runner/cli/contention_report.hpp"
 #include "runner/cli/train_options.hpp"
+#include "runner/io/earlier_files.hpp"
 #include "runner/io/output_errors.hpp"
 #include "runner/io/policy_file.hpp"
 #include "runner/io/run_record.hpp"
@@ -41,7 +43,9 @@ class RunOutputs {
 
  private:
   Policy policy_of(std::span<const float> parameters) const;
-  void save_last_checkpoint(const TrainingResult& result, RoundRunner& rounds) const;
+  void adopt_continued_files();
+  void write_policy(const std::filesystem::path& file, const Policy& policy);
+  void save_last_checkpoint(const TrainingResult& result, RoundRunner& rounds);
   // Throws std::runtime_error if a user's module has changed in a way that the saved files do not hold.
   void check_saved_module(std::span<const float> parameters);
 
@@ -50,6 +54,7 @@ class RunOutputs {
   std::string command_;
   std::vector<std::string> warnings_;
   OutputErrors errors_;
+  EarlierFiles earlier_;
   Json record_;
   bool record_written_ = false;
   long rounds_done_;

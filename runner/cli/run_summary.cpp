@@ -8,19 +8,13 @@
 #include "runner/cli/return_decimals.hpp"
 #include "runner/cli/table_advice.hpp"
 #include "runner/config/module_tensors.hpp"
+#include "runner/io/redaction.hpp"
 #include "runner/io/run_record.hpp"
+#include "runner/io/saved_arguments.hpp"
 #include "runner/loop/target_return.hpp"
 
 namespace prl {
 namespace {
-
-// Quotes a word for a shell, since an argument of an environment may hold any character.
-std::string shell_word(const std::string& word) {
-  if (!word.empty() && word.find_first_of(" \t\n\r\"'\\$`|&;<>()[]{}*?!#~") == std::string::npos) return word;
-  std::string quoted = "'";
-  for (const char character : word) quoted += character == '\'' ? "'\\''" : std::string(1, character);
-  return quoted + "'";
-}
 
 std::string return_text(const TrainingResult& result) {
   if (result.final_evaluation) return evaluation_text(*result.final_evaluation, "final");
@@ -117,7 +111,7 @@ void print_agent_returns(const EnvironmentInfo& info, const Evaluation& evaluati
 
 std::string command_text(const std::vector<std::string>& arguments) {
   std::string text = "prl";
-  for (const std::string& argument : arguments) text.append(" ").append(shell_word(argument));
+  for (const std::string& argument : arguments) text.append(" ").append(shell_word(redacted(argument)));
   return text;
 }
 

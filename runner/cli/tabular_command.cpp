@@ -74,6 +74,15 @@ void check_outputs(const TabularOptions& options) {
   if (!checkpoint.empty()) check_writable(checkpoint);
 }
 
+// Whether --save-policy names the policy that was saved with the resumed checkpoint.
+bool continues_policy(const TabularOptions& options, const TabularConfiguration& c) {
+  try {
+    return c.checkpoint.resumed && c.checkpoint.resumed->has_values(load_policy(options.save_policy).parameters);
+  } catch (const UsageError&) {
+    return false;
+  }
+}
+
 }  // namespace
 
 int run_train_tabular(const TabularOptions& options, const std::vector<std::string>& arguments) {
@@ -108,9 +117,18 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
   const auto keep = [&](const TabularResult& result) {
     errors = result.output_errors;
     const GreedyPolicy greedy(configuration);
-    if (!options.save_policy.empty()) errors.attempt([&] { save_policy(options.save_policy, greedy.of(result.values)); });
+    const bool in_vain = result.interrupted && result.steps == reached_before(configuration).steps;
+    const auto may_write = [in_vain](const std::filesystem::path& file) {
+      return !file.empty() && !(in_vain && std::filesystem::exists(file));
+    };
+    if (result.steps > 0 && may_write(options.save_policy)) {
+      errors.attempt([&] {
+        if (!continues_policy(options, configuration)) keep_as_previous(options.save_policy);
+        save_policy(options.save_policy, greedy.of(result.values));
+      });
+    }
     if (configuration.final_episodes > 0) final_evaluation = greedy.evaluate(result.values, EvaluationPurpose::kFinal);
-    if (options.record.empty()) return;
+    if (!may_write(options.record)) return;
     Json record = tabular_record_json(command_text(arguments), configuration, describe_machine(), result);
     if (final_evaluation) record["final_evaluation"] = final_evaluation_json(*final_evaluation, EvaluationAction::kMean);
     contention.add_to(record);

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -41,8 +42,15 @@ class TemporaryFile {
   explicit TemporaryFile(const std::filesystem::path& target)
       : target_(target), path_(target.string() + fmt::format(".{}.part", ::getpid())) {
     remove_abandoned_parts(target);
-    descriptor_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    struct stat replaced = {};
+    const bool replaces = ::stat(target.c_str(), &replaced) == 0;
+    descriptor_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, replaces ? 0600 : 0644);
     if (descriptor_ < 0) fail("create");
+    if (replaces) {
+      // Only a member may give a file to a group, and some file systems have neither groups nor modes.
+      [[maybe_unused]] const int refused = ::fchown(descriptor_, static_cast<uid_t>(-1), replaced.st_gid);
+      ::fchmod(descriptor_, replaced.st_mode & ACCESSPERMS);
+    }
     ::flock(descriptor_, LOCK_EX | LOCK_NB);
   }
   TemporaryFile(const TemporaryFile&) = delete;
@@ -113,6 +121,18 @@ void write_file_atomically(const std::filesystem::path& path, std::span<const st
   TemporaryFile file(target_of(path));
   for (const std::string_view part : parts) file.write(part);
   file.rename_to_target();
+}
+
+std::filesystem::path previous_of(const std::filesystem::path& path) { return path.string() + ".previous"; }
+
+void keep_as_previous(const std::filesystem::path& path) {
+  if (!std::filesystem::exists(path)) return;
+  const std::filesystem::path previous = previous_of(path);
+  std::filesystem::remove(previous);
+  // A second name needs no room on the disk, but not every file system has hard links.
+  std::error_code error;
+  std::filesystem::create_hard_link(target_of(path), previous, error);
+  if (error) std::filesystem::copy_file(path, previous);
 }
 
 void check_writable(const std::filesystem::path& path) {

@@ -7,12 +7,18 @@
 
 namespace prl {
 
-// Replaces `path`, or the file it is a link to, by `content`. Throws std::runtime_error with one line (disk full, folder
-// missing, no permission) and leaves neither a temporary file nor a changed target.
+// Replaces `path`, or the file it is a link to, by `content`, and keeps its mode. Throws std::runtime_error with one line
+// (disk full, folder missing, no permission) and leaves neither a temporary file nor a changed target.
 void write_file_atomically(const std::filesystem::path& path, std::string_view content);
 
 // The parts one after the other.
 void write_file_atomically(const std::filesystem::path& path, std::span<const std::string_view> parts);
+
+// FILE.previous for FILE.
+std::filesystem::path previous_of(const std::filesystem::path& path);
+
+// If `path` exists, makes previous_of(path) hold it too, so that it outlasts the next write. Throws std::runtime_error.
+void keep_as_previous(const std::filesystem::path& path);
 
 // Throws the same errors early, and one for what is no ordinary file: creates and removes a temporary file beside `path`.
 // For runs that take long.

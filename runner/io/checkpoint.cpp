@@ -3,16 +3,20 @@
 #include <fmt/format.h>
 
 #include <fmt/ranges.h>
+#include <algorithm>
 #include <set>
 #include <span>
 #include <string>
 #include <utility>
 
 #include "parallel/schedule/delayed_parameters.hpp"
+#include "runner/config/keyword_arguments.hpp"
 #include "runner/config/mode_fields.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/io/measured_progress.hpp"
+#include "runner/io/redaction.hpp"
 #include "runner/io/run_record.hpp"
+#include "runner/io/saved_arguments.hpp"
 #include "runner/io/stored_module.hpp"
 #include "runner/loop/target_return.hpp"
 
@@ -63,7 +67,7 @@ std::string agreement_of_bits(RunConfiguration c) {
 
 // What a run's bits depend on: not who collects or learns, and not what its steps cost.
 Json defining_settings(const RunConfiguration& c) {
-  const Json all = configuration_json(c);
+  const Json all = redacted_configuration(configuration_json(c));
   Json defining;
   for (const char* name :
        {"algorithm", "environment", "publish_weights", "shards", "environments", "steps", "steps_per_round",
@@ -93,7 +97,7 @@ Json defining_settings(const RunConfiguration& c) {
 
 // What --resume needs beside those settings (cli/resumed_options.hpp).
 Json options_json(const RunConfiguration& c) {
-  Json options = configuration_json(c);
+  Json options = redacted_configuration(configuration_json(c));
   options.erase("hyperparameters");
   options.erase("initial_policy");
   if (!c.merge_rate) options.erase("merge_rate");
@@ -145,6 +149,22 @@ bool may_differ(const std::string& name, CheckpointUse use, const RunConfigurati
   return !c.checkpoint.learner_from.empty() && (name == "/seed" || name.rfind("/hyperparameters/", 0) == 0);
 }
 
+std::vector<std::string> arguments_in(const Json& header, const char* key) {
+  return header.value("options", Json::object()).value(key, std::vector<std::string>());
+}
+
+// A secret or a folder may have changed, since the file does not hold it.
+bool are_saved_arguments(const std::vector<std::string>& saved, const std::vector<std::string>& given) {
+  return !saved.empty() && std::ranges::equal(saved, given, matches_redacted);
+}
+
+// Of an absolute path, a checkpoint holds only the file's name.
+bool has_callable(const Json& saved, const std::string& given) {
+  if (!saved.is_string()) return false;
+  const auto name = saved.get<std::string>();
+  return name.find(kOmitted) != std::string::npos ? is_saved_callable(name, given) : same_environment(name, given);
+}
+
 }  // namespace
 
 void add_environments(const SegmentView& segment, int environments, RunState& state) {
@@ -180,19 +200,29 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(opt
   bool extended = false;
   bool same_source = false;
   bool same_module = false;
+  bool same_arguments = false;
+  bool same_module_arguments = false;
   file_.read_header([&](const Json& header) {
     const Json& settings = header.at("settings");
     extended = settings.value("/steps", 0L) < c.steps();
     predates_soft_target_ = !settings.contains("/hyperparameters/tau");
-    same_source = same_environment(settings.value("/environment", ""), c.environment);
-    const Json module = settings.value("/network", Json());
-    same_module = module.is_string() && same_environment(module.get<std::string>(), c.module.name);
+    same_source = has_callable(settings.value("/environment", Json()), c.environment);
+    same_module = has_callable(settings.value("/network", Json()), c.module.name);
+    const std::vector<std::string> of_environment = arguments_in(header, "environment_arguments");
+    const std::vector<std::string> of_module = arguments_in(header, "network_arguments");
+    if (use == CheckpointUse::kResume && same_source) {
+      require_text_arguments(kEnvironmentArgument, of_environment, c.environment_options.arguments);
+      require_text_arguments(kNetworkArgument, of_module, c.module.arguments);
+    }
+    same_arguments = are_saved_arguments(of_environment, c.environment_options.keyword_arguments());
+    same_module_arguments = are_saved_arguments(of_module, sorted_keywords(kNetworkArgument, c.module.arguments));
     // The probe was compared when the run's module was opened, so the module may have another name.
     if (c.network.module != nullptr && header.contains(Json::json_pointer("/network/probe/cases"))) same_module = true;
     parameters_only_ = header.value("parameters_only", false);
   });
   file_.check_settings(defining_settings(c), [&](const std::string& name) {
     if (same_module && name == "/network") return true;
+    if ((same_arguments && name == "/env_arg") || (same_module_arguments && name == "/network_arg")) return true;
     if (predates_soft_target_ && (name.ends_with("/tau") || name.ends_with("/polyak_steps"))) return true;
     return (extended && name == "/steps") || (same_source && name == "/environment") || may_differ(name, use, c);
   });
@@ -229,6 +259,14 @@ void Checkpoint::restore(const RunState& state) const {
     if (piece.name == name_of_delayed(0))
       file_.restore({kKeptParameters, 0, file_.size_of(kKeptParameters), piece.bytes});
   }
+}
+
+bool Checkpoint::has_parameters(std::span<const float> acting) const {
+  const std::size_t whole = file_.size_of(kKeptParameters);
+  if (whole == 0 || whole < acting.size_bytes()) return false;
+  std::vector<float> saved(acting.size());
+  file_.restore({kKeptParameters, 0, whole, std::as_writable_bytes(std::span(saved))});
+  return std::ranges::equal(saved, acting);
 }
 
 void Checkpoint::hand_over_learner(RoundRunner& rounds) const {

@@ -60,6 +60,8 @@ class Checkpoint {
   // Overwrites the parameters and what the optimiser keeps of its gradients; rounds and episodes stay the run's own.
   // Throws UsageError if they are of another network or optimiser.
   void hand_over_learner(RoundRunner& rounds) const;
+  // Whether the saved parameters begin with these, as they do for a policy that was saved with the checkpoint.
+  bool has_parameters(std::span<const float> acting) const;
   void copy_to(const std::filesystem::path& path) const { file_.copy_to(path); }
 
  private:

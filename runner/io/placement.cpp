@@ -28,15 +28,16 @@ Json cpus_json(const cpu_set_t& cpus) {
 }  // namespace
 
 void add_placement(Json& record, bool with_ranks) {
-  if (!with_ranks) {
-    record["hosts"] = Json::array({std::string(current_place().host.data())});
-    return;
-  }
+  const auto alias = [](std::ptrdiff_t number) { return "host" + std::to_string(number); };
+  record["hosts"] = Json::array({alias(0)});
+  if (!with_ranks) return;
+  const std::vector<std::string> hosts = hosts_of_ranks();
+  for (std::ptrdiff_t number = 1; number < std::ssize(hosts); ++number) record["hosts"].push_back(alias(number));
   Json ranks = Json::array();
   for (const RankPlace& place : rank_places()) {
-    ranks.push_back({{"rank", ranks.size()}, {"host", place.host.data()}, {"cpus", cpus_json(place.cpus)}});
+    const std::ptrdiff_t number = std::ranges::find(hosts, place.host.data()) - hosts.begin();
+    ranks.push_back({{"rank", ranks.size()}, {"host", alias(number)}, {"cpus", cpus_json(place.cpus)}});
   }
-  record["hosts"] = hosts_of_ranks();
   record["ranks"] = ranks;
 }
 

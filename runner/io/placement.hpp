@@ -7,7 +7,7 @@
 
 namespace prl {
 
-// Adds the field `hosts` to the record, and for an MPI run the field `ranks`.
+// Adds the field `hosts` to the record, and for an MPI run the field `ranks`. Hosts are named host0, host1 and so on.
 void add_placement(Json& record, bool with_ranks);
 
 bool ranks_span_hosts();

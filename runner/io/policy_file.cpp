@@ -14,6 +14,7 @@
 
 #include "runner/config/run_configuration.hpp"
 #include "runner/io/atomic_file.hpp"
+#include "runner/io/redaction.hpp"
 #include "runner/io/stored_module.hpp"
 #include "runner/loop/training_run.hpp"
 
@@ -119,7 +120,7 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
     throw std::runtime_error("no policy format stores a squashed policy without critics, or critics without one");
   }
   nlohmann::ordered_json header = {{"format", kPolicyFormat},
-                                   {"environment", policy.environment},
+                                   {"environment", redacted(policy.environment)},
                                    {"observation_size", network.observation_size},
                                    {"head_size", network.head_size},
                                    {"discrete", network.action_kind != ActionKind::kContinuous},
@@ -173,11 +174,12 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
   if (!policy.observation_parts.empty())
     header["observation_parts"] = nlohmann::ordered_json::parse(policy.observation_parts);
   if (!policy.ignored_keys.empty()) header["ignored_keys"] = policy.ignored_keys;
-  if (!policy.environment_arguments.empty()) header["environment_arguments"] = policy.environment_arguments;
+  if (!policy.environment_arguments.empty()) header["environment_arguments"] = redacted(policy.environment_arguments);
   if (policy.max_episode_steps > 0) header["max_episode_steps"] = policy.max_episode_steps;
   if (!policy.action_space.empty()) header["action_space"] = nlohmann::ordered_json::parse(policy.action_space);
   if (policy.rescaled_actions) header["rescaled_actions"] = true;
   if (policy.evaluation_instances > 0) header["evaluation_instances"] = policy.evaluation_instances;
+  if (policy.free_worker_index > 0) header["free_worker_index"] = policy.free_worker_index;
   if (policy.dueling) header["dueling"] = *policy.dueling;
   if (policy.evaluation_return) header["evaluation_return"] = *policy.evaluation_return;
   std::string content = header.dump() + "\n";
@@ -225,6 +227,7 @@ Policy load_policy(const std::filesystem::path& path) {
     policy.environment_arguments = header.value("environment_arguments", std::vector<std::string>());
     policy.max_episode_steps = header.value("max_episode_steps", 0);
     policy.evaluation_instances = std::max(0, header.value("evaluation_instances", 0));
+    policy.free_worker_index = header.value("free_worker_index", 0);
     checksum = header.value("checksum", "");
     count = header.at("parameters").get<std::size_t>();
     if (count != NetworkLayout(policy.network).acting_count) refuse(path, "contradicts itself about its size");

@@ -22,7 +22,7 @@ struct Policy {
   NetworkSpec network;
   std::vector<float> parameters;  // NetworkLayout(network).acting_count floats
   bool action_values = false;     // what the network's head gives: these, or a distribution of actions
-  // What the environment was given in training. They are shown to the user and never passed to an environment.
+  // What the environment was given in training. They are saved redacted; saved_arguments.hpp says which are used again.
   std::vector<std::string> environment_arguments = {};
   int max_episode_steps = 0;      // that training imposed; 0: the environment's own
   std::string action_space = {};  // JSON of a Python environment's (python/prl/env_host/actions.py); or empty
@@ -32,6 +32,7 @@ struct Policy {
   std::string ignored_keys = {};
   int evaluation_instances = 0;  // that its run's evaluations put into one Python interpreter; 0: not known
   std::optional<bool> dueling = {};  // of action values: whether the head gives advantages; released files do not say
+  int free_worker_index = 0;         // above the numbers of its run's Python instances; 0: not known
 };
 
 // Written whole or not at all; throws std::runtime_error.

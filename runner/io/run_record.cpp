@@ -17,6 +17,7 @@
 #include "runner/io/core_layout.hpp"
 #include "runner/io/gpu_record.hpp"
 #include "runner/io/placement.hpp"
+#include "runner/io/redaction.hpp"
 #include "runner/loop/target_return.hpp"
 #include "runner/process/mpi_job.hpp"
 
@@ -182,7 +183,7 @@ Json build_json() {
   return {{"commit", build.commit},
           {"source_digest", build.source_digest},
           {"compiler", build.compiler},
-          {"flags", build.flags},
+          {"flags", redacted_text(build.flags)},
           {"build_type", build.type},
           {"instruction_set", describe_machine().instruction_set},
           {"libraries",
@@ -272,6 +273,22 @@ Json configuration_json(const RunConfiguration& c) {
   return json;
 }
 
+Json redacted_configuration(Json configuration) {
+  for (const char* const key : {"environment", "network", "initial_policy"}) {
+    if (configuration.contains(key)) configuration[key] = redacted(configuration[key].get<std::string>());
+  }
+  for (const char* const key : {"environment_arguments", "network_arguments"}) {
+    if (configuration.contains(key)) configuration[key] = redacted(configuration[key].get<std::vector<std::string>>());
+  }
+  return configuration;
+}
+
+Json redacted_messages(Json record, const std::vector<std::string>& arguments) {
+  if (record.contains("error")) record["error"] = redacted_text(record["error"].get<std::string>(), arguments);
+  for (Json& warning : record["warnings"]) warning = redacted_text(warning.get<std::string>(), arguments);
+  return record;
+}
+
 Json warnings_json(bool oversubscribed, int workers, const Machine& machine) {
   Json json = Json::array();
   if (oversubscribed && ranks_span_hosts()) {
@@ -303,7 +320,7 @@ Json record_header(const std::string& command, Json configuration, const Machine
   return {{"schema_version", kSchemaVersion},
           {"kind", "train"},
           {"command", command},
-          {"configuration", std::move(configuration)},
+          {"configuration", redacted_configuration(std::move(configuration))},
           {"provenance", build_json()},
           {"machine", machine_json(machine)}};
 }

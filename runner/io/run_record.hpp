@@ -25,6 +25,10 @@ inline std::string text_of(const Json& record) {
 Json build_json();
 Json machine_json(const Machine& machine);
 Json configuration_json(const RunConfiguration& configuration);
+// These two leave out what a shared file must not hold (redaction.hpp): of the names and arguments in a configuration,
+// and of a record's error and warnings, which may quote the run's `arguments`.
+Json redacted_configuration(Json configuration);
+Json redacted_messages(Json record, const std::vector<std::string>& arguments);
 // The recorded fields of config/mode_fields.hpp by name.
 Json mode_options_json(RunConfiguration configuration);
 // All settings of rule and network by name.

@@ -7,6 +7,7 @@
 
 #include "runner/io/checkpoint_file.hpp"
 #include "runner/io/policy_file.hpp"
+#include "runner/io/redaction.hpp"
 
 namespace prl {
 namespace {
@@ -45,8 +46,8 @@ std::string digest_of_constants(const std::string& constants) {
 }
 
 Json stored_module_json(const ModuleDescription& module) {
-  return {{"callable", module.name},
-          {"arguments", module.arguments},
+  return {{"callable", redacted(module.name)},
+          {"arguments", redacted(module.arguments)},
           {"seed", module.seed},
           {"raw_columns", module.raw_columns},
           {"parameters", module.parameter_count},

@@ -1,6 +1,6 @@
 // How policy files and checkpoints hold a user's module: as the header's "network", and the bytes of its constants.
 //
-//   callable, arguments   --network and --network-arg. They are shown to the user, and never run.
+//   callable, arguments   --network and --network-arg, redacted. The callable is never run.
 //   seed                  that the factory was called under
 //   raw_columns           the ranges [begin, end) of the observation's vector that normalisation leaves as they are
 //   parameters            trainable floats, which are the first of the file's flat parameters

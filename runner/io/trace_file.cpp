@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cmath>
 #include <limits>
 #include <map>
@@ -13,8 +14,16 @@
 #include "runner/io/atomic_file.hpp"
 
 namespace prl {
+namespace {
+
+std::atomic<bool> trace_withheld = false;
+
+}  // namespace
+
+void withhold_trace() { trace_withheld.store(true); }
 
 void save_trace(const std::filesystem::path& path, const Trace& trace) {
+  if (trace_withheld.load()) return;
   constexpr std::array kNames = {"collect", "learn", "transfer", "evaluate"};
   std::map<std::array<int, 3>, std::vector<TraceEvent>> tracks;
   double start = std::numeric_limits<double>::infinity();

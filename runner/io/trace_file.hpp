@@ -20,4 +20,7 @@ struct Trace {
 // Writes one track for each thread. The time between a thread's events is written as waiting.
 void save_trace(const std::filesystem::path& path, const Trace& trace);
 
+// Makes save_trace() write nothing in this process, whose run has finished no round.
+void withhold_trace();
+
 }  // namespace prl

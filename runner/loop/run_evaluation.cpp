@@ -17,13 +17,13 @@ constexpr std::uint64_t kFinalEvaluationSalt = 0x9e3779b9;
 
 namespace {
 
-// The training's numbers are free once its instances are closed. Numbers that count from 0 may be used twice.
+// A port or a licence is free once the training's instances are closed.
 EvaluationInstances instances_of(const RunConfiguration& c, bool final, int parts) {
   const ModeDescriptor mode = mode_of(c);
   const bool in_one_process = mode.uses_mpi ? mode.ranks == 1 : c.workers == 1 || !mode.forks_workers;
   const bool closes_training = final && in_one_process;
-  const bool falls_back = parts == 1 && (closes_training || c.environment_options.worker_index_base == 0);
-  return {c.environment_options.evaluation_envs, falls_back ? c.environments : 0, closes_training};
+  return {c.environment_options.evaluation_envs, parts == 1 && closes_training ? c.environments : 0, closes_training,
+          final};
 }
 
 }  // namespace
@@ -36,6 +36,18 @@ int evaluation_instances(const RunConfiguration& configuration) {
   const int of_worker = c.grain > 0 ? std::min(c.grain, c.environments) : largest_share(c.environments, c.workers);
   return std::min(largest_share(of_worker, c.threads_per_worker), kEvaluationBatch);
 }
+
+int free_worker_index(const RunConfiguration& configuration) {
+  const EnvironmentOptions& options = configuration.environment_options;
+  const EvaluationSetting& evaluation = configuration.evaluation;
+  const int after_training =
+      options.first_worker_index + options.worker_index_base.value_or(1) + configuration.environments;
+  if (evaluation.every_rounds == 0 && evaluation.final_episodes == 0 && !evaluation.of_agents) return after_training;
+  const int of_thread = options.evaluation_envs > 0 ? options.evaluation_envs : kEvaluationBatch;
+  return after_training + of_thread * evaluation.threads;
+}
+
+bool is_complete(const Evaluation& evaluation) { return !std::isnan(evaluation.mean()); }
 
 std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, const NetworkLayout& layout,
                                        const EnvironmentEntry& environment, std::span<const float> parameters,
@@ -98,7 +110,9 @@ std::optional<Evaluation> evaluate_agents(RunConfiguration configuration, const 
   configuration.evaluation.final_episodes = std::min(configuration.environments, kMostEpisodes);
   // Sampled actions have ended episodes in training, whereas the most likely ones may never end one.
   configuration.evaluation.action = EvaluationAction::kSampled;
-  return evaluate_run(configuration, layout, environment, parameters, EvaluationPurpose::kFinal, stop);
+  const std::optional<Evaluation> evaluation =
+      evaluate_run(configuration, layout, environment, parameters, EvaluationPurpose::kFinal, stop);
+  return evaluation && is_complete(*evaluation) ? evaluation : std::nullopt;
 }
 
 double Evaluation::mean() const {

@@ -11,6 +11,12 @@ enum class EvaluationPurpose : std::uint8_t { kCurve, kFinal };
 // more than it has in training, since some libraries keep one world in a process.
 int evaluation_instances(const RunConfiguration& configuration);
 
+// The lowest `worker_index` above those that the run's training and evaluations may use.
+int free_worker_index(const RunConfiguration& configuration);
+
+// Whether every episode has ended. One that a simulator had to give up has the return NaN.
+bool is_complete(const Evaluation& evaluation);
+
 // Evaluates the parameters, with the threads that the caller has lent (evaluation_threads.hpp).
 // Returns nothing if the run was stopped or an environment failed.
 std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, const NetworkLayout& layout,

@@ -15,8 +15,8 @@ bool is_planned(const RunConfiguration& c, const CurvePoint& point) {
 const CurvePoint* end_of_first_streak(const RunConfiguration& c, const std::vector<CurvePoint>& curve, double target) {
   int reached = 0;
   for (const CurvePoint& point : curve) {
-    if (!point.evaluation || !is_planned(c, point)) continue;
-    reached = point.evaluation->mean() >= target ? reached + 1 : 0;
+    if (!is_planned(c, point)) continue;
+    reached = point.evaluation && point.evaluation->mean() >= target ? reached + 1 : 0;
     if (reached == kEvaluationsInARow) return &point;
   }
   return nullptr;
@@ -30,8 +30,8 @@ const CurvePoint* point_that_holds_target(const RunConfiguration& configuration,
   int reached = 0;
   for (auto point = curve.rbegin(); point != curve.rend(); ++point) {
     const std::optional<Evaluation>& evaluation = point->evaluation;
-    if (!evaluation || !is_planned(configuration, *point)) continue;
-    if (!(evaluation->mean() >= *setting.stop_at_return)) return nullptr;
+    if (!is_planned(configuration, *point)) continue;
+    if (!evaluation || !(evaluation->mean() >= *setting.stop_at_return)) return nullptr;
     if (++reached == kEvaluationsInARow) return end_of_first_streak(configuration, curve, *setting.stop_at_return);
   }
   return nullptr;

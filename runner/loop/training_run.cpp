@@ -81,11 +81,12 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
     const std::span<const float> parameters = rounds.parameters();
     const LoopThreadsScope lending(&evaluation_threads);
     std::optional<Evaluation> evaluation = evaluate_run(c, layout, environment, parameters, purpose, stop);
+    result.environment_failed = !evaluation && !stop.load();
+    if (evaluation && !is_complete(*evaluation)) evaluation.reset();
     if (evaluation) evaluation->ended_at = unix_seconds();
     if (evaluation && !evaluation->agent_returns.empty()) result.agent_evaluation = evaluation;
     if (evaluation && evaluated) evaluated(*evaluation, parameters);
     result.evaluate_seconds += monotonic_seconds() - begin;
-    result.environment_failed = !evaluation && !stop.load();
     return evaluation;
   };
   const auto evaluate_if_due = [&](long round) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/numerics/digest.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/tabular/tabular_record.hpp"
 
@@ -80,6 +81,12 @@ std::vector<T> copy_of_cells(std::span<const T> cells) {
   return copy;
 }
 
+void keep_earlier_checkpoint(const TabularParts& parts) {
+  const TabularCheckpointSetting& setting = parts.configuration.checkpoint;
+  if (same_file(setting.resume, setting.file)) parts.result.earlier_files.adopt(setting.file);
+  parts.result.earlier_files.before_writing(setting.file);
+}
+
 void write_after(const TabularParts& parts, std::uint64_t steps, double seconds, const RunState& state) {
   const TabularConfiguration& c = parts.configuration;
   Json options = tabular_configuration_json(c);
@@ -97,10 +104,14 @@ void write_after(const TabularParts& parts, std::uint64_t steps, double seconds,
   measured.update({{"steps", steps}, {"seconds", seconds}});
   // A signal brings an evaluation that the uncut run does not have, so that one must not end the run.
   measured["reached"] = parts.result.reached && !parts.stop.load();
+  const std::vector<double> values = copy_of_cells<double>(parts.storage.q);
+  const std::vector<float> policy(values.begin(), values.end());
+  keep_earlier_checkpoint(parts);
   write_checkpoint(c.checkpoint.file,
                    {{"settings", defining_settings(c)},
                     {"options", options},
                     {"reached", fmt::format("{} steps", steps)},
+                    {"policy_checksum", digest_of(policy)},
                     {"measured", measured}},
                    state);
 }
@@ -139,6 +150,12 @@ TabularCheckpoint::TabularCheckpoint(const TabularConfiguration& c) : file_("--r
   }
 }
 
+bool TabularCheckpoint::has_values(std::span<const float> q) const {
+  std::string saved;
+  file_.read_header([&saved](const Json& header) { saved = header.value("policy_checksum", ""); });
+  return saved == digest_of(q);
+}
+
 TabularConfiguration going_on(TabularConfiguration c) {
   if (!c.checkpoint.resume.empty()) c.checkpoint.resumed = std::make_shared<TabularCheckpoint>(c);
   return c;
@@ -160,8 +177,13 @@ void save_checkpoint(const TabularParts& parts, const RunState& state) {
 
 void save_last_checkpoint(const TabularParts& parts, const RunState& state) {
   const TabularCheckpointSetting& setting = parts.configuration.checkpoint;
+  const bool in_vain = parts.stop.load() && parts.result.steps == reached_before(parts.configuration).steps;
+  if (in_vain && (!setting.resumed || std::filesystem::exists(setting.file))) return;
   if (setting.resumed && setting.resumed->reached().reached) {
-    parts.result.output_errors.attempt([&] { setting.resumed->copy_to(setting.file); });
+    parts.result.output_errors.attempt([&] {
+      keep_earlier_checkpoint(parts);
+      setting.resumed->copy_to(setting.file);
+    });
     return;
   }
   const double seconds = reached_before(parts.configuration).seconds + parts.result.seconds;

@@ -22,6 +22,8 @@ class TabularCheckpoint {
 
   // Curve, seconds and counts until then.
   const TabularResult& reached() const { return reached_; }
+  // Whether the saved table is `q`, as it is for a policy that was saved with the checkpoint.
+  bool has_values(std::span<const float> q) const;
   void copy_to(const std::filesystem::path& path) const { file_.copy_to(path); }
   void restore(const RunState& state) const { file_.restore(state); }
 

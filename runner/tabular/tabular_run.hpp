@@ -11,6 +11,7 @@
 #include "envs/tabular/optimal_values.hpp"
 #include "parallel/tabular/merge_lags.hpp"
 #include "parallel/transport/fault_counts.hpp"
+#include "runner/io/earlier_files.hpp"
 #include "runner/io/output_errors.hpp"
 #include "runner/tabular/tabular_configuration.hpp"
 
@@ -58,6 +59,7 @@ struct TabularResult {
   std::optional<FaultCounts> faults;  // of free-running processes, which go on without those that die
   bool reached = false;               // --stop-at-error or --stop-at-return
   bool interrupted = false;
+  EarlierFiles earlier_files;
   OutputErrors output_errors = {};
   std::vector<double> values = {};  // the final table
   int evaluations_at_target = 0;    // how many of the last ones in a row reached --stop-at-return

@@ -9,6 +9,7 @@
 
 #include "runner/config/run_configuration.hpp"
 #include "runner/io/atomic_file.hpp"
+#include "runner/io/redaction.hpp"
 
 namespace prl {
 namespace {
@@ -36,6 +37,7 @@ void make_folder(const fs::path& folder) {
 void check_same_plan(const fs::path& folder, const Json& there, const Json& plan) {
   for (const auto& [key, value] : plan.items()) {
     if (there.contains(key) && there.at(key) == value) continue;
+    if (key == "study" && matches_redacted(there.value(key, ""), value.get<std::string>())) continue;
     throw UsageError(
         fmt::format("--resume: {} has a study with another {}; give what it was begun with, or another "
                     "--output",
@@ -46,7 +48,7 @@ void check_same_plan(const fs::path& folder, const Json& there, const Json& plan
 // A text as JSON: a number where it is one.
 Json value_json(const std::string& text) {
   const Json value = Json::parse(text, nullptr, false);
-  return value.is_number() || value.is_boolean() ? value : Json(text);
+  return value.is_number() || value.is_boolean() ? value : Json(redacted(text));
 }
 
 std::string option_as_name(const std::string& option) {
@@ -81,6 +83,18 @@ TrialResult result_from(const Json& json) {
   return result;
 }
 
+// A choice that cannot be saved is named by its position, so that a resumed study finds it in the study file.
+std::string choice_label(std::size_t position) { return fmt::format("{} {}", kOmitted, position); }
+
+TrialSetting saved_setting(const SettingSpace& space, TrialSetting setting) {
+  for (std::size_t d = 0; d < space.size(); ++d) {
+    const std::vector<std::string>& choices = space[d].values;
+    if (redacted(setting[d]) == setting[d]) continue;
+    setting[d] = choice_label(static_cast<std::size_t>(std::ranges::find(choices, setting[d]) - choices.begin()));
+  }
+  return setting;
+}
+
 [[noreturn]] void refuse_users_file(const fs::path& path) {
   throw UsageError(fmt::format("{} is not prl's and would be lost: move it, or give another --output", path.string()));
 }
@@ -112,7 +126,9 @@ StudyFolder::StudyFolder(const fs::path& folder, const Json& plan, bool resume) 
       const fs::path& path = entry.path();
       if (path.extension() == ".checkpoint" || is_named_like_a_trial(path.filename().string())) refuse_users_file(path);
     }
-    write_file_atomically(plan_file, text_of(plan));
+    Json shared = plan;
+    if (plan.contains("study")) shared["study"] = redacted_text(plan.at("study").get<std::string>());
+    write_file_atomically(plan_file, text_of(shared));
   }
 }
 
@@ -147,7 +163,7 @@ void StudyFolder::save(const TrialResult& result, const SettingSpace& space) con
                      {"start", name_of(result.start)},
                      {"after", trial.after ? Json(*trial.after) : Json(nullptr)},
                      {"parent", parent_json(trial)},
-                     {"setting", trial.setting},
+                     {"setting", saved_setting(space, trial.setting)},
                      {"parameters", setting_json(space, trial.setting)},
                      {"objective", result.objective ? Json(*result.objective) : Json(nullptr)},
                      {"error", result.error},
@@ -158,12 +174,29 @@ void StudyFolder::save(const TrialResult& result, const SettingSpace& space) con
   write_file_atomically(file_of(trial, ".json"), text_of(json));
 }
 
+void StudyFolder::redact_log(const Trial& trial, const std::vector<std::string>& words) const {
+  std::ifstream file(log_of(trial));
+  const std::string log(std::istreambuf_iterator<char>(file), {});
+  const std::string shared = redacted_text(log, words);
+  if (shared != log) write_file_atomically(log_of(trial), shared);
+}
+
 void StudyFolder::save_study(const Json& study) const { write_file_atomically(folder_ / "study.json", text_of(study)); }
 
 void StudyFolder::remove_checkpoints() const {
   for (const auto& entry : fs::directory_iterator(folder_ / "trials")) {
     std::error_code error;  // what cannot be removed does no harm
-    if (entry.path().extension() == ".checkpoint") fs::remove(entry.path(), error);
+    const fs::path extension = entry.path().extension();
+    const bool is_leftover = extension == ".previous" && is_named_like_a_trial(entry.path().filename().string());
+    if (extension == ".checkpoint" || is_leftover) fs::remove(entry.path(), error);
+  }
+}
+
+void restore_choices(const SettingSpace& space, TrialSetting& setting) {
+  for (std::size_t d = 0; d < std::min(space.size(), setting.size()); ++d) {
+    for (std::size_t position = 0; position < space[d].values.size(); ++position) {
+      if (setting[d] == choice_label(position)) setting[d] = space[d].values[position];
+    }
   }
 }
 

@@ -51,6 +51,8 @@ class StudyFolder {
   std::vector<TrialResult> results() const;
 
   void save(const TrialResult& result, const SettingSpace& space) const;
+  // Removes from an ended trial's log what a shared file must not hold. `words` are the trial's options.
+  void redact_log(const Trial& trial, const std::vector<std::string>& words) const;
   void save_study(const Json& study) const;
   // Once nothing goes on from them.
   void remove_checkpoints() const;
@@ -60,6 +62,9 @@ class StudyFolder {
 
   std::filesystem::path folder_;
 };
+
+// Fills in the choices that a saved result names only by their positions, such as absolute paths.
+void restore_choices(const SettingSpace& space, TrialSetting& setting);
 
 std::string name_of(TrialStart start);
 

@@ -7,6 +7,7 @@
 
 #include "runner/cli/return_decimals.hpp"
 #include "runner/io/placement.hpp"
+#include "runner/io/redaction.hpp"
 
 namespace prl {
 namespace {
@@ -18,7 +19,7 @@ Json space_json(const SettingSpace& space) {
   for (const Dimension& dimension : space) {
     Json entry = {{"option", dimension.option}, {"kind", name_of(dimension.law)}};
     if (dimension.law == SpaceLaw::kChoice) {
-      entry["values"] = dimension.values;
+      entry["values"] = redacted(dimension.values);
     } else {
       entry["low"] = dimension.low;
       entry["high"] = dimension.high;
@@ -122,7 +123,7 @@ Json study_json(const std::string& command, const Study& study, const std::strin
                            {"seed", plan.seed},
                            {"objective", name_of(study.objective)},
                            {"target", optional_json(study.target)},
-                           {"train", study.train},
+                           {"train", redacted(study.train)},
                            {"space", space_json(plan.space)}};
   json["provenance"] = build_json();
   json["machine"] = machine_json(machine);

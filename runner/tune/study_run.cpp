@@ -8,6 +8,7 @@
 #include <tuple>
 
 #include "parallel/transport/communication.hpp"
+#include "runner/io/redaction.hpp"
 #include "runner/tune/trial_words.hpp"
 
 namespace prl {
@@ -82,12 +83,14 @@ StudyOutcome run_study(const Study& study, const StudyFolder& folder, TrialPlace
   const std::unique_ptr<Search> search = make_search(study.plan);
   std::map<std::pair<int, int>, TrialResult> results;  // by stage and trial
   const auto take = [&results](const TrialResult& r) { results[{r.trial.stage, r.trial.number}] = r; };
-  for (const TrialResult& result : folder.results()) {
+  for (TrialResult& result : folder.results()) {
+    restore_choices(study.plan.space, result.trial.setting);
     search->restore(result.trial, result.objective);
     take(result);
     seconds_before = std::max(seconds_before, result.ended_seconds);
   }
   std::map<int, TrialResult> running;  // by worker
+  std::map<int, std::vector<std::string>> words_of_worker;
   while (!stop.load()) {
     for (std::optional<int> worker; (worker = place.free_worker()).has_value();) {
       const std::optional<Trial> trial = search->next();
@@ -100,6 +103,7 @@ StudyOutcome run_study(const Study& study, const StudyFolder& folder, TrialPlace
       result.start = words.start;
       result.started_seconds = elapsed_seconds();
       result.worker = *worker;
+      words_of_worker[*worker] = words.words;
       place.start(*worker, {words.words, folder.log_of(*trial)});
     }
     if (running.empty()) break;
@@ -108,7 +112,8 @@ StudyOutcome run_study(const Study& study, const StudyFolder& folder, TrialPlace
       if (stop.load()) break;
       TrialResult result = running.at(end.worker);
       running.erase(end.worker);
-      result.error = end.error;
+      folder.redact_log(result.trial, words_of_worker[end.worker]);
+      result.error = redacted_text(end.error, words_of_worker[end.worker]);
       result.ended_seconds = elapsed_seconds();
       if (end.error.empty()) take_record(study, folder, result);
       outcome.worker_seconds[static_cast<std::size_t>(end.worker)] += result.ended_seconds - result.started_seconds;
@@ -123,6 +128,7 @@ StudyOutcome run_study(const Study& study, const StudyFolder& folder, TrialPlace
   if (outcome.interrupted) {
     place.stop();
     for (const auto& [worker, given_up] : running) {
+      folder.redact_log(given_up.trial, words_of_worker[worker]);
       outcome.worker_seconds[static_cast<std::size_t>(worker)] += elapsed_seconds() - given_up.started_seconds;
     }
   }

@@ -12,6 +12,7 @@
 #include "runner/cli/commands.hpp"
 #include "runner/cli/option_values.hpp"
 #include "runner/cli/return_decimals.hpp"
+#include "runner/cli/run_summary.hpp"
 #include "runner/cli/shared_options.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/launch/mpi_launch.hpp"
@@ -134,8 +135,7 @@ int run_on(TrialPlace& place, const Study& study, const TuneOptions& options,
       study, folder, place, stop_requested(),
       [&](const TrialResult& ended, std::size_t all, std::size_t running) { progress.show(ended, all, running); });
   progress.finish();
-  const std::string command = fmt::format("prl {}", fmt::join(arguments, " "));
-  folder.save_study(study_json(command, study, name_of(options.place), outcome));
+  folder.save_study(study_json(command_text(arguments), study, name_of(options.place), outcome));
   const TrialResult* best = best_of(outcome.results);
   if (options.progress != ProgressStyle::kNone) {
     fmt::print("{}", study_table(study, outcome.results));

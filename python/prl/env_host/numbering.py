@@ -11,6 +11,10 @@ _READS_SPACES = (
     ", as prl first makes an instance with that number to read the spaces; if the numbers must begin at 1, give "
     "--first-worker-index 1 --worker-index-base 0"
 )
+_HIGHER = (
+    "; evaluations get numbers above the training's, so let the factory take any, as files[rank % len(files)] does, or "
+    "let prl evaluate reuse the training's with --first-worker-index 0"
+)
 _ONE_AT_A_TIME = (
     "; if the machine allows only one instance, give --envs 1 --evaluation-envs 1 and omit --evaluate-every"
 )
@@ -46,4 +50,4 @@ def advice_if_failing(factory: Factory, setting: Setting, index: int, may_be_sca
     if index == 0 and not setting.described:
         return "" if may_be_scarce else f"; its {parameters[0]} was 0{_READS_SPACES}"
     from_zero = _FROM_ZERO if may_count_from_zero(factory, setting) else ""
-    return f"{from_zero}; its {parameters[0]} was {index}{_ONE_AT_A_TIME if may_be_scarce else _FEWER}"
+    return f"{from_zero}; its {parameters[0]} was {index}{_ONE_AT_A_TIME if may_be_scarce else _FEWER}{_HIGHER}"

@@ -21,19 +21,19 @@ def naming(record, text):
 
 
 @pytest.mark.parametrize("mode", ["", PROCESSES, MPI])
-def test_ranks_count_from_zero_in_training_and_evaluation(tmp_path, mode):
-    words = env("ranked"), mode, "--envs 4 --worker-index-base 0 --evaluation-envs 4 --final-episodes 4"
+def test_ranks_count_from_zero_and_an_evaluation_gets_the_next_ones(tmp_path, mode):
+    words = env("ranked"), mode, "--envs 2 --worker-index-base 0 --evaluation-envs 2 --final-episodes 2"
     record = train(tmp_path, *words)
-    assert record["curve"][0]["training_return"] == 1111
-    assert record["final_evaluation"]["returns"] == [4, 40, 400, 4000]
-    assert not naming(record, "--worker-index-base") and naming(record, "overwritten")
+    assert record["curve"][0]["training_return"] == 22
+    assert record["final_evaluation"]["returns"] == [400, 4000]
+    assert not naming(record, "--worker-index-base")
 
 
 def test_a_saved_policy_is_evaluated_on_all_ranks_or_not_at_all(tmp_path):
     train(tmp_path, env("ranked"), "--envs 1 --worker-index-base 0 --save-policy run.policy")
-    returns = evaluated(tmp_path, to_evaluate("ranked"), "--episodes 8 --worker-index-base 0")
+    returns = evaluated(tmp_path, to_evaluate("ranked"), "--episodes 8 --worker-index-base 0 --first-worker-index 0")
     assert returns == [4, 40, 400, 4000] * 2
-    outcome = run(f"evaluate run.policy {to_evaluate('ranked')}".split(), tmp_path)
+    outcome = run(f"evaluate run.policy {to_evaluate('ranked')} --first-worker-index 0".split(), tmp_path)
     assert outcome.status == 1 and "--worker-index-base 0 if" in outcome.errors and "--envs 1" not in outcome.errors
 
 
@@ -47,7 +47,7 @@ def test_ranks_count_from_one_with_a_warning_until_the_user_chooses(tmp_path):
     record = train(tmp_path, env("ranked"), "--envs 2 --worker-index-base 1")
     assert record["curve"][0]["training_return"] == 220 and not naming(record, "--worker-index-base")
     outcome = run(training_words(env("ranked"), "--envs 4"), tmp_path)
-    assert outcome.status == 1 and "rank was 4" in read_json(tmp_path / "record.json")["error"]
+    assert outcome.status == 1 and "rank was 4" in outcome.errors
 
 
 def test_a_resumed_run_keeps_its_numbers(tmp_path):

@@ -63,7 +63,7 @@ def test_a_value_that_overflows_is_named_and_the_last_finite_parameters_go_on(tm
     (tmp_path / "mended").touch()
     train(tmp_path, mode, environment, "--rounds 30 --stop-after 2 --save-policy sound.policy")
     assert np.array_equal(saved, read_policy(tmp_path / "sound.policy")[1])
-    assert resumed(tmp_path, environment.split(" --env-arg")[0])["counts"]["rounds"] == 30
+    assert resumed(tmp_path, environment)["counts"]["rounds"] == 30
 
 
 @pytest.mark.parametrize(

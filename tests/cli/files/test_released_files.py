@@ -144,6 +144,27 @@ def test_a_module_with_raw_entries_is_resumed_as_it_was(tmp_path):
     assert record_of(tmp_path, "evaluate", "new.policy", *named, "--episodes", 8)["returns"] == old["returns"]
 
 
+@pytest.mark.preloaded("gymnasium")
+def test_saved_numbers_are_supplied_and_saved_text_is_asked_for(tmp_path):
+    folder = RELEASED.with_name("bf64acce")
+    shutil.copy(folder / "env.py", tmp_path)
+    named = ["--env", "py:env.py:Paid", "--env-arg", "token=example"]
+    evaluate = ["evaluate", str(folder / "arguments.policy"), *named]
+    resume = ["train", "--resume", str(folder / "arguments.checkpoint"), *named]
+    for words in (evaluate, resume):
+        outcome = run(words, tmp_path)
+        assert outcome.status == 2 and "word=abc" in outcome.errors
+    assert record_of(tmp_path, *evaluate, "--env-arg", "word=abc")["mean"] == 15
+    assert record_of(tmp_path, *resume, "--env-arg", "word=abc")["curve"][-1]["training_return"] == 15
+
+
+def test_a_table_has_the_return_of_its_final_evaluation(tmp_path):
+    stem = RELEASED.with_name("bf64acce") / "q-learning"
+    returns = read_json(stem.with_suffix(".json"))["final_evaluation"]["returns"]
+    words = "--episodes", len(returns), "--seed", 1 ^ 0x9E3779B9
+    assert record_of(tmp_path, "evaluate", stem.with_suffix(".policy"), *words)["returns"] == returns
+
+
 def test_trainer_advice_is_shown_and_a_subject_record_opens():
     advice = prl.load_record(THIRD / "trainer-advice.json")
     assert advice["advised"]["code"] in text(advice) and advice["advised"]["mode"] in page(advice)

@@ -29,12 +29,12 @@ def stopped(folder, words):
 @pytest.mark.parametrize(
     "mode",
     [
-        "serial --warmup-rounds 0",
+        "serial",
         "serial --algorithm dqn --n-step 3",
         "serial --algorithm reinforce",
         "threads --workers 2 --schedule pipelined",
         "processes --workers 2 --inference learner",
-        "processes --workers 2 --agreement all-reduce --warmup-rounds 0",
+        "processes --workers 2 --agreement all-reduce",
         "mpi --workers 2",
         "mpi --workers 2 --agreement all-reduce --codec int8",
     ],

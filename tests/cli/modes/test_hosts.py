@@ -48,8 +48,8 @@ def test_two_hosts_end_with_the_bits_of_one(tmp_path: Path, agreement: str) -> N
         for count in ("bytes", "messages"):
             assert there["communication"][purpose][count] == here["communication"][purpose][count]
     assert there["kind"] == "hosts"
-    assert there["hosts"] == [rank["host"] for rank in there["ranks"]] == ["hosta", "hostb"]
-    assert here["hosts"] == [os.uname().nodename] and [rank["rank"] for rank in here["ranks"]] == [0, 1]
+    assert there["hosts"] == [rank["host"] for rank in there["ranks"]] == ["host0", "host1"]
+    assert here["hosts"] == ["host0"] and [rank["rank"] for rank in here["ranks"]] == [0, 1]
     assert not there["oversubscribed"] and not there["warnings"], "each host has a core for its worker"
     assert there["link"] == {"bits_per_second": 100e6, "delay_seconds": 0.0}
 

@@ -108,5 +108,5 @@ def test_a_study_spans_the_hosts_of_a_hostfile(tmp_path):
     assert outcome.status == 0, outcome.errors
     folder = tmp_path / "out/records"
     records = [read_json(folder / planned["record"]) for planned in read_json(folder / "plan.json")["runs"]]
-    assert {tuple(record["hosts"]) for record in records} == {("localhost",), ("localhost", "second")}
+    assert {tuple(record["hosts"]) for record in records} == {("host0",), ("host0", "host1")}
     assert len({record["parameters_digest"] for record in records}) == 1

@@ -55,7 +55,7 @@ STEP = {"SLURM_NTASKS": "2", "SLURM_STEP_ID": "0", "SLURM_STEP_NUM_TASKS": "2", 
 
 def test_tasks_of_srun_may_be_independent_runs(tmp_path):
     record = train(tmp_path, "--collect threads --workers 2 --rounds 1", environment=STEP)
-    assert record["hosts"] == [os.uname().nodename] and "ranks" not in record
+    assert record["hosts"] == ["host0"] and "ranks" not in record
 
 
 def test_a_command_in_the_shell_of_srun_is_no_task(tmp_path):
