@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "runner/cli/preset_choice.hpp"
-#include "runner/io/checkpoint_file.hpp"
+#include "runner/cli/starting_checkpoint.hpp"
 #include "runner/io/policy_file.hpp"
 
 namespace prl {
@@ -73,15 +73,11 @@ bool bounds_need_rescaling(const RunConfiguration& c) {
 }
 
 std::optional<bool> rescaling_of_starting_file(const RunConfiguration& c) {
-  const bool resumes = !c.checkpoint.resume.empty();
   std::optional<bool> rescaled;
-  if (resumes || !c.checkpoint.learner_from.empty()) {
-    const CheckpointFile file(resumes ? "--resume" : "--learner-from",
-                              resumes ? c.checkpoint.resume : c.checkpoint.learner_from);
-    file.read_header([&](const Json& header) { rescaled = header.at("settings").value("/rescale_actions", false); });
-  } else if (!c.initial_policy.empty()) {
-    rescaled = load_policy(c.initial_policy).rescaled_actions;
-  }
+  read_starting_checkpoint(c.checkpoint, [&rescaled](const Json& header) {
+    rescaled = header.at("settings").value("/rescale_actions", false);
+  });
+  if (!rescaled && !c.initial_policy.empty()) rescaled = load_policy(c.initial_policy).rescaled_actions;
   return rescaled;
 }
 

@@ -6,8 +6,8 @@
 
 #include "algorithms/descriptor.hpp"
 #include "algorithms/presets/default.hpp"
+#include "runner/cli/starting_checkpoint.hpp"
 #include "runner/config/spelling.hpp"
-#include "runner/io/checkpoint_file.hpp"
 
 namespace prl {
 namespace {
@@ -23,13 +23,8 @@ RulePreset preset_named(std::string_view name, const std::vector<RulePreset>& pr
 
 // The preset of the checkpoint that the run starts from, or "" if it has none of this algorithm.
 std::string preset_of_checkpoint(const TrainOptions& options, const std::vector<RulePreset>& presets) {
-  const CheckpointSetting& checkpoint = options.base.checkpoint;
-  const bool resumes = !checkpoint.resume.empty();
-  if (!resumes && checkpoint.learner_from.empty()) return "";
   std::string name;
-  const CheckpointFile file(resumes ? "--resume" : "--learner-from",
-                            resumes ? checkpoint.resume : checkpoint.learner_from);
-  file.read_header([&](const Json& header) {
+  read_starting_checkpoint(options.base.checkpoint, [&](const Json& header) {
     if (header.at("settings").at("/algorithm") != options.algorithm) return;
     // The first release stored no name. Its default was the first of the presets that follow today's.
     name = header.value(Json::json_pointer("/options/preset"), std::string(presets.at(1).name));

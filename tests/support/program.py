@@ -310,6 +310,16 @@ def train(folder: Path, *options: str, **how: Any) -> dict[str, Any]:
     return read_json(record)
 
 
+def train_with_first_preset(folder: Path, *options: str, **how: Any) -> dict[str, Any]:
+    """As `train`, with the algorithm's first named preset in place of the default, whose networks normalise."""
+    words = " ".join(options).split()
+    algorithm = words[words.index("--algorithm") + 1] if "--algorithm" in words else "ppo"
+    named = [preset["name"] for preset in presets_of(algorithm) if preset["name"] != "default"]
+    if not named or "--preset" in words or "--resume" in words:
+        return train(folder, *options, **how)
+    return train(folder, f"--preset {named[0]}", *options, **how)
+
+
 def train_beside_slow_worker(folder: Path, factor: int, *options: str) -> dict[str, Any]:
     """The record of a balanced run that leaves worker 1, whose steps cost `factor` times as much, one environment.
 

@@ -23,10 +23,10 @@ pytestmark = pytest.mark.preloaded("gymnasium")
     [
         ("shifted", "--algorithm dqn"),
         ("whole", "--algorithm sac"),
-        ("double", ""),
+        ("double", "--rescale-actions false"),
         ("grid", ""),
         ("switches", "--algorithm a2c"),
-        ("far", "--rescale-actions true"),
+        ("far", ""),
     ],
 )
 def test_a_saved_policy_gives_the_members_of_the_space_that_prl_plays(tmp_path, actions, options):
@@ -65,8 +65,8 @@ def test_samples_have_the_distribution_that_prl_samples_from(tmp_path, actions, 
 def test_rescaled_actions_learn_what_clipped_ones_cannot(tmp_path):
     environment = odd_env("Target", actions="far")
     words = environment, "--rounds 20 --epochs 4 --learning-rate 0.003 --final-episodes 1 --save-policy run.policy"
-    assert train(tmp_path, *words)["final_evaluation"]["mean"] == pytest.approx(-3.5)
-    record = train(tmp_path, *words, "--rescale-actions true")
+    assert train(tmp_path, *words, "--rescale-actions false")["final_evaluation"]["mean"] == pytest.approx(-3.5)
+    record = train(tmp_path, *words, "--preset d4")
     assert record["final_evaluation"]["mean"] > -0.5 and faults_of(record, "train") == []
     assert evaluated(tmp_path, environment, "--episodes 1") == record["final_evaluation"]["returns"]
     expect_usage_error(run(training_words(odd_env("Sum"), "--rescale-actions true"), tmp_path), "finite bounds")

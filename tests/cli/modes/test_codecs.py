@@ -10,7 +10,10 @@ import pytest
 from program import counted, expect_usage_error, run, small, train
 
 CODECS = ("fp16", "bf16", "int8", "top-k:0.05", "random-k:0.05", "power-sgd:2")
-SPLIT = "--env CartPole-v1 --agreement all-reduce --workers 3 --envs 12 --steps-per-round 768 --steps 1536 --minibatch 192"
+SPLIT = (
+    "--env CartPole-v1 --preset d4 --agreement all-reduce --workers 3 --envs 12 --steps-per-round 768 --steps 1536 "
+    "--minibatch 192"
+)
 
 
 def encoded_bytes(codec: str, parameters: int) -> int:

@@ -75,7 +75,7 @@ def test_a_run_resumes_with_other_threads(tmp_path, problem):
 
 
 def test_threads_that_a_small_update_cannot_use_stay_idle(tmp_path):
-    assert working_threads(train(tmp_path, "--rounds 2 --trunk shared --learner-threads 7 --shards 1")) == 1
+    assert working_threads(train(tmp_path, "--rounds 2 --preset d4 --learner-threads 7 --shards 1")) == 1
 
 
 def test_threads_share_a_network_that_dwarfs_the_other(tmp_path):

@@ -9,7 +9,8 @@ from record_schema import faults_of
 from stand_in import FOLDER, STAND_IN, TORCH_CUDA, torch_folder, train_on_stand_in, without_libtorch
 
 ON_GPU = "--collect gpu --env CartPole-v1 --hidden 64,64 --rounds 1"
-LARGE = "--envs 64 --steps-per-round 1024"
+# The learners on a GPU cannot normalise.
+LARGE = "--envs 64 --steps-per-round 1024 --normalise-observations false --normalise-rewards false"
 OLD_DRIVER = {"PRL_STAND_IN_DRIVER": "12040"}
 
 

@@ -19,14 +19,14 @@ def spawning():
 # After one round the second actor is still starting.
 @pytest.mark.parametrize("length", ["--rounds 1", "--rounds 100 --step-cost wait:100us"])
 def test_every_environment_is_closed_and_a_warning_is_told_once_and_recorded(tmp_path, length):
-    outcome = run(training_words(odd_env("SlowToClose", pay=1e6), SPAWNED, length), tmp_path)
+    outcome = run(training_words(odd_env("SlowToClose", pay=1e18), SPAWNED, length), tmp_path)
     assert outcome.status == 0, outcome.errors
     events = (tmp_path / "events").read_text().split()
     recorded = " ".join(read_json(tmp_path / "record.json")["warnings"])
     found = {
         "open environments": events.count("made") - events.count("closed"),
-        "printed": outcome.errors.count("--normalise-rewards"),
-        "recorded": recorded.count("--normalise-rewards"),
+        "printed": outcome.errors.count("float32"),
+        "recorded": recorded.count("float32"),
     }
     assert found == {"open environments": 0, "printed": 1, "recorded": 1}
 

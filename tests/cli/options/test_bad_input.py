@@ -17,7 +17,7 @@ REFUSED = [
     # Unknown names list the known ones.
     ("--algorithm dqm", "did you mean dqn"),
     ("--env Hopper-v4", "'Hopper-v4' is unknown: did you mean Hopper-v5?"),
-    ("--preset best", "'best' is unknown: give one of d4, sb3, tuned"),
+    ("--preset best", "'best' is unknown: give one of default, d4, sb3, tuned"),
     ("--collect tpu", "'tpu' is unknown: did you mean gpu"),
     ("--collect gpu --workers 2", "--collect gpu has one worker, not 2"),
     ("--collect gpu --hidden 32", "give --hidden 64,64"),
@@ -155,7 +155,7 @@ REFUSED = [
     ("--collect threads --workers 2 --agreement server --schedule free-running --merge-rate 0", "--merge-rate is 0"),
     ("--collect threads --workers 2 --agreement server --schedule free-running --server-shards 2", "only one shard"),
     ("--steps-per-round 100", "--steps-per-round 100 is no multiple of --envs 8"),
-    ("--learner-threads 2 --shards 3", "2 learner threads cannot share 3 shards"),
+    ("--trunk shared --learner-threads 2 --shards 3", "2 learner threads cannot share 3 shards"),
     ("--learner-threads 2 --shards 1 --trunk shared --recurrent lstm", "an LSTM"),
     ("--collect threads --workers 2 --threads-per-worker 2", "with --collect threads give --collect threads --workers 4"),
     ("--collect processes --workers 2 --inference learner --threads-per-worker 2", "use --inference workers"),

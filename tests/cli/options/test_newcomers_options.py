@@ -14,7 +14,7 @@ def test_workers_alone_are_threads_and_cleanrls_names_size_a_round(tmp_path):
     assert configuration["hyperparameters"]["epochs"] == 3
     assert name_of("--num-envs") == "--n-envs"
     shown = run(["train", "--help"], tmp_path).output
-    assert "--learner-threads" in shown and f" {configuration['preset']}," in shown
+    assert "--learner-threads" in shown and f"[{configuration['preset']}]" in shown
 
 
 def test_an_unknown_environment_is_offered_as_gymnasiums(tmp_path):

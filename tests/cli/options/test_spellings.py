@@ -31,9 +31,9 @@ FORMS = [
     ({"step-cost": "Wait:1 us"}, "--step-cost=wait:1us"),
     *(({"hidden": form}, "--hidden=8,4,2") for form in ("8x4x2", "[8, 4, 2]", "(8,4,2,)", "8 4 2")),
     ({"collect": "Threads", "schedule": "async"}, "--collect=threads --schedule=free-running"),
-    ({"algorithm": "A3C"}, f"{ASYNCHRONOUS} --preset=stable --agreement=hogwild"),
-    ({"algorithm": "impala", "workers": "1"}, f"{ASYNCHRONOUS} --preset=stable --algorithm=vtrace --workers=1"),
-    ({"algorithm": "Ape-X", "replay": "prioritized"}, f"{ASYNCHRONOUS} --preset=apex-stable --algorithm=dqn"),
+    ({"algorithm": "A3C"}, f"{ASYNCHRONOUS} --preset=default --agreement=hogwild"),
+    ({"algorithm": "impala", "workers": "1"}, f"{ASYNCHRONOUS} --preset=default --algorithm=vtrace --workers=1"),
+    ({"algorithm": "Ape-X", "replay": "prioritized"}, f"{ASYNCHRONOUS} --preset=apex-default --algorithm=dqn"),
     ({"Algorithm": "Q_Learning", "env": "randommdp-s4-a2"}, "--algorithm=q-learning --env=RandomMdp-S4-A2"),
 ]
 

@@ -3,7 +3,7 @@
 import math
 
 import pytest
-from program import train
+from program import train_with_first_preset as train
 from workloads import FREE, NORMALISE, PROCESSES, THREADS
 
 MODES = ["--shards 3", f"{PROCESSES} --agreement all-reduce"]

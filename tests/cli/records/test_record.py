@@ -38,7 +38,7 @@ def test_rounds_of_a_gpu_kernel_say_which_arithmetic_acted(tmp_path: Path, hidde
 
 @pytest.mark.parametrize("collect", ["serial", "threads --workers 2", "processes --workers 2"])
 def test_seconds_fit_each_other(tmp_path: Path, collect: str) -> None:
-    record = train(tmp_path, f"--collect {collect} --warmup-rounds 2 --steps 1280 --step-cost wait:50us")
+    record = train(tmp_path, f"--preset d4 --collect {collect} --warmup-rounds 2 --steps 1280 --step-cost wait:50us")
     seconds, counts = record["seconds"], record["counts"]
     assert counts["rounds"] == len(seconds["rounds"]) == 5
     assert counts["environment_steps"] == 5 * ROUND_STEPS
