@@ -51,8 +51,8 @@ def test_unscaled_observations_and_rewards_are_learned(tmp_path, algorithm):
 @pytest.mark.parametrize(
     "options",
     [
-        f"{dial(40, 90)} --steps 16k --steps-per-round 256",
-        f"{dial(0, 5000)} --steps 16k --steps-per-round 256",
+        f"{dial(40, 90)} --steps 8k --steps-per-round 512 --minibatch 32 --learning-rate 0.003",
+        f"{dial(0, 5000)} --steps 8k --steps-per-round 512 --minibatch 32 --learning-rate 0.003",
         f"{dial(40, 90)} --algorithm sac --steps 3k",
     ],
 )

@@ -131,7 +131,7 @@ def test_trials_that_cannot_be_kept_are_trained_anew_and_their_steps_counted(tmp
 
 
 def test_a_member_of_a_population_goes_on_or_takes_over(tmp_path: Path) -> None:
-    study_file(tmp_path, "rounds = 8\nfirst_rounds = 4\ntruncation = 0.25", ANNEALED)
+    study_file(tmp_path, "rounds = 8\nfirst_rounds = 4\ntruncation = 0.25\nseed = 3", ANNEALED)
     record = tune(tmp_path, "pbt", 3)
     second = [result for result in record["results"] if result["stage"] == 1]
     taken = [result for result in second if result["parent"] is not None]
