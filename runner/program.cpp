@@ -67,7 +67,8 @@ constexpr const char* kProfileHelp =
     "Time single steps, resets and inference of one environment, and print JSON.\n"
     "Usage: prl profile [OPTIONS]\n\n"
     "It trains nothing, but takes the options that prl train --help-all lists.\n"
-    "--record FILE writes the JSON to a file, and prl advise explains its figures.\n\n"
+    "--record FILE writes the JSON to a file, and prl advise explains its figures.\n"
+    "--no-steps only checks the options, and prints the configuration that they give.\n\n"
     "Example:\n"
     "  prl profile --env py:my_env.py:MyEnv --preset fast\n";
 
@@ -296,6 +297,7 @@ int run(std::vector<std::string> arguments) {
   hand_over_to_python(arguments);
   const bool profiles = !arguments.empty() && arguments.front() == "profile";
   if (profiles) arguments.front() = "train";
+  const bool omits_steps = profiles && std::erase(arguments, "--no-steps") > 0;
   const std::string place = take_actor_words(arguments);
   const Training training = training_of(arguments, !place.empty());
   const bool tabular = training == Training::kTableOfBuiltInTask;
@@ -308,7 +310,6 @@ int run(std::vector<std::string> arguments) {
   if (training != Training::kNetwork && place.empty()) refuse_names_of_tutorials(arguments);
   if (!asks_for_help && place.empty()) words = from_all_sources(arguments, option_names(command));
   line.train_options.parsed_words = words;
-  // A profile takes throw-away steps anyway, so it checks the environment unless the user declines.
   std::reverse(words.begin(), words.end());  // CLI11 takes them from the back.
   try {
     line.app.parse(words);
@@ -328,7 +329,7 @@ int run(std::vector<std::string> arguments) {
   line.train_options.base.spawn.place = place;
   handle_interrupts();
   if (profiles && tabular) throw UsageError("this table has no steps to profile: give --experience rollouts");
-  if (profiles) return run_profile(line.train_options);
+  if (profiles) return run_profile(line.train_options, !omits_steps);
   if (tabular && line.train->parsed()) return run_train_tabular(line.tabular_options, arguments);
   if (training == Training::kTableFromRollouts && place.empty()) announce_rollouts(line.train_options, arguments);
   if (line.train->parsed()) return run_train(line.train_options, arguments);

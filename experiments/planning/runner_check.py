@@ -1,6 +1,6 @@
 """Asks the runner about a study's options before anything is measured.
 
-`prl profile` reads the options of `prl train`, loads the environment and takes a few steps, but starts no workers.
+`prl profile --no-steps` reads the options of `prl train` and loads the environment, but takes no step in it.
 """
 
 from __future__ import annotations
@@ -40,10 +40,10 @@ class Refused(ValueError):
         super().__init__(str(error).replace("prl advise", "prl train"))
 
 
-def ask_runner(build: Build, words: Sequence[str], seconds: float = math.inf) -> Record:
+def ask_runner(build: Build, words: Sequence[str], seconds: float = math.inf, options: str = "--no-steps") -> Record:
     """The output of `prl profile` for these options, or {} for a tabular algorithm. Raises Refused and OutOfTime."""
     try:
-        return Problem(build.program, tuple(words)).launch("", seconds, "profile")
+        return Problem(build.program, tuple(words)).launch(options, seconds, "profile")
     except Error as error:
         if given(words).get("--algorithm", "").lower() in TABULAR and "no steps to profile" in str(error):
             return {}

@@ -127,7 +127,7 @@ def _profile(build: Build, options: Options, seconds: float) -> tuple[Record, fl
     """The runner's profile, and the seconds that it took. Raises Refused and SlowProblem."""
     watch = Budget(seconds)
     try:
-        return ask_runner(build, words_of(options), seconds), watch.used()
+        return ask_runner(build, words_of(options), seconds, ""), watch.used()
     except OutOfTime:
         raise SlowProblem({}, watch.used()) from None
 

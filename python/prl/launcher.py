@@ -40,8 +40,6 @@ def one_host_environment(command: Sequence[str] = ()) -> dict[str, str]:
         inherited["HWLOC_PLUGINS_BLACKLIST"] = f"{excluded},hwloc_gl".lstrip(",")
     # These programs are timed, and a serial baseline on an efficiency core would inflate every speedup.
     inherited["PRL_CORES"] = inherited.get("PRL_CORES") or "fastest"
-    # A user's PRL_REPLAY_CHECK=true would add to their seconds. Advice and studies ask for it once, before they time anything.
-    inherited["PRL_REPLAY_CHECK"] = "false"
     if library := OpenMpi().loopback_library(command):
         inherited["LD_PRELOAD"] = f"{inherited.get('LD_PRELOAD', '')}:{preload_name(library)}".lstrip(":")
     return inherited | ONE_HOST_SETTINGS

@@ -39,7 +39,7 @@ struct ListOptions {
 
 // `arguments`: the command line after the program's name, for the record and for starting again under mpirun.
 int run_train(const TrainOptions& options, const std::vector<std::string>& arguments);
-int run_profile(const TrainOptions& options);
+int run_profile(const TrainOptions& options, bool takes_steps);
 int run_evaluate(const EvaluateOptions& options);
 int run_list(const ListOptions& options);
 

@@ -93,11 +93,25 @@ Json distribution(std::vector<double> seconds) {
           {"longest", seconds.back()}};
 }
 
+void write_profile(const std::string& text, const TrainOptions& options) {
+  if (options.record.empty()) {
+    fmt::print("{}", text);
+  } else {
+    write_file_atomically(options.record, text);
+  }
+}
+
 }  // namespace
 
-int run_profile(const TrainOptions& options) {
+int run_profile(const TrainOptions& options, bool takes_steps) {
   DescribingInterpreter describing;
   RunConfiguration c = configure(options);
+  if (!takes_steps) {
+    const Json checked = {
+        {"schema_version", 1}, {"kind", "profile"}, {"rounds", c.rounds}, {"configuration", configuration_json(c)}};
+    write_profile(text_of(checked), options);
+    return 0;
+  }
   // The advice that follows a profile tries several environments, even if this run has only one.
   const bool has_several = c.environments > 1 || c.environment_options.evaluation_envs != 1;
   // The runs that follow a profile use each number many times, so a spare one would protect nothing.
@@ -160,11 +174,7 @@ int run_profile(const TrainOptions& options) {
                                     {"replay_gave_up", replayed.gave_up},
                                     {"replay_seconds", replayed.seconds},
                                     {"machine", machine_json(describe_machine())}});
-  if (options.record.empty()) {
-    fmt::print("{}", text);
-  } else {
-    write_file_atomically(options.record, text);
-  }
+  write_profile(text, options);
   return 0;
 }
 

@@ -7,6 +7,8 @@ from program import PRL, ROOT
 from scripted_advice import advise
 
 from experiments.costs.calibration import StepCosts
+from experiments.machine.build import describe_build
+from experiments.planning.runner_check import ask_runner
 from experiments.reproduce import load_task, parse_arguments
 from prl.advice import problem as problems
 from prl.advice import sharing, workload
@@ -62,6 +64,18 @@ def test_a_problems_study_runs_a_requested_check_once(monkeypatch, checked_launc
     monkeypatch.setattr("experiments.problem.design.ask_runner", lambda *_: {})
     options = f"--prl {PRL} {UNREPEATABLE} --replay-check true --budget 1h --output out"
     expect_checks(load_task(parse_arguments(options.split())), checked_launches, 1)
+
+
+def test_a_studys_options_are_checked_without_a_step(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "robot.py").write_text(
+        "import gymnasium\n"
+        "class Robot(gymnasium.Env):\n"
+        "    observation_space = action_space = gymnasium.spaces.Discrete(2)\n"
+        "    def reset(self, seed=None, options=None): return 0, {}\n"
+        "    def step(self, action): raise RuntimeError('it moved')\n"
+    )
+    assert ask_runner(describe_build(PRL), f"--env py:robot.py:Robot {SMALL} --steps 96".split())["rounds"] == 3
 
 
 def expect_checks(task, checked_launches, count):
