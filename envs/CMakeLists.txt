@@ -44,7 +44,6 @@ add_library(prl_simulators STATIC
   multi_agent/simple_spread.cpp
   multi_agent/simple_spread_backend.cpp
   runtime/environment_warnings.cpp
-  runtime/scale_watch.cpp
   runtime/simulator_entry.cpp
   runtime/simulator_vector_env.cpp
   runtime/simulator_workers.cpp

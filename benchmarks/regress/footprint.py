@@ -7,7 +7,7 @@ from pathlib import Path
 
 from prl.launcher import OUTPUT, run_for_document
 
-_ONE_ROUND = "--algorithm a2c --env CartPole-v1 --steps 80"
+_ONE_ROUND = "--algorithm a2c --env CartPole-v1 --preset tuned --steps 80"
 START_UP = {
     "start-up/serial": _ONE_ROUND,
     "start-up/processes": f"{_ONE_ROUND} --collect processes --workers 2",
@@ -21,7 +21,7 @@ MEMORY = {
     "peak memory: rollouts, threads": f"{_ROLLOUTS} --collect threads --workers 2",
     "peak memory: rollouts, processes": f"{_ROLLOUTS} --collect processes --workers 2",
     "peak memory: rollouts, mpi": f"{_ROLLOUTS} --collect mpi --workers 2",
-    "peak memory: replay": "--algorithm dqn --env Acrobot-v1 --hidden 8,8 --replay-capacity 500000 "
+    "peak memory: replay": "--algorithm dqn --env Acrobot-v1 --preset tuned --hidden 8,8 --replay-capacity 500000 "
     "--learning-starts 499000 --steps 500000",
 }
 _TIMEOUT_SECONDS = 120.0

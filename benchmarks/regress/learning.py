@@ -35,7 +35,7 @@ _CART_POLE = "--env CartPole-v1 --evaluation-episodes 8"
 _SAMPLED = f"{_CART_POLE} --evaluation-action sampled --stop-at-return 100 --steps 200000"
 _PPO = f"--algorithm ppo --preset fast {_SAMPLED} --steps-per-round 2048 --evaluate-every 1"
 _ROTATION = "--collect threads --schedule async --order round-robin"
-_SPREAD = "--env simple_spread_v4 --hidden 16,16 --stop-at-return -23 --evaluate-every 1 --steps 200000"
+_SPREAD = "--env simple_spread_v4 --preset tuned --hidden 16,16 --stop-at-return -23 --evaluate-every 1 --steps 200000"
 _TABLE = "--env RandomMdp-S64-A8 --gamma 0.8 --exploring-starts --episode-limit 10 --look-every 1000 --steps 2000000"
 TASKS = {
     "learning/ppo": _PPO,
@@ -55,7 +55,7 @@ TASKS = {
     f"--stop-at-return 300 --steps 300000 --evaluate-every 10 {_ROTATION} --workers 4 --queue-depth 8 "
     "--learning-rate 0.004",
     "learning/reinforce": f"--algorithm reinforce --preset baseline {_SAMPLED} --evaluate-every 1",
-    "learning/trpo": f"--algorithm trpo {_SAMPLED} --evaluate-every 1",
+    "learning/trpo": f"--algorithm trpo --preset zoo {_SAMPLED} --evaluate-every 1",
     "learning/dqn": f"--algorithm dqn --preset stable {_CART_POLE} --evaluate-every 1 --stop-at-return 200 "
     "--steps 50000",
     "learning/dqn/ape-x": f"--algorithm dqn --preset apex-stable {_CART_POLE} --evaluate-every 1 --stop-at-return 200 "
@@ -64,8 +64,8 @@ TASKS = {
     "--evaluate-every 4 --evaluation-episodes 8 --steps 20000",
     "learning/ippo": f"--algorithm ippo {_SPREAD}",
     "learning/mappo": f"--algorithm mappo {_SPREAD}",
-    "learning/q-learning": f"--algorithm q-learning {_TABLE} --stop-at-error 0.5",
-    "learning/sarsa": f"--algorithm sarsa {_TABLE} --stop-at-error 0.5",
+    "learning/q-learning": f"--algorithm q-learning --preset basic {_TABLE} --stop-at-error 0.5",
+    "learning/sarsa": f"--algorithm sarsa --preset basic {_TABLE} --stop-at-error 0.5",
 }
 
 

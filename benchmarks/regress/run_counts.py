@@ -15,14 +15,17 @@ from prl.launcher import OUTPUT, run_for_document
 
 _TIMEOUT_SECONDS = 120.0
 _SMALL = "--envs 8 --hidden 16,16 --progress none --seed 3"
-_PPO = f"--algorithm ppo --env Pendulum-v1 --steps-per-round 256 --steps 768 --epochs 1 {_SMALL}"
-_A2C = f"--algorithm a2c --env CartPole-v1 --steps-per-round 256 --steps 768 {_SMALL}"
-_DQN = f"--algorithm dqn --env CartPole-v1 --steps-per-round 256 --steps 768 --learning-starts 0 --batch 32 {_SMALL}"
-_SAC = f"--algorithm sac --env Pendulum-v1 --steps-per-round 256 --steps 768 --batch 32 {_SMALL}"
+_PPO = f"--algorithm ppo --env Pendulum-v1 --preset d4 --steps-per-round 256 --steps 768 --epochs 1 {_SMALL}"
+_A2C = f"--algorithm a2c --env CartPole-v1 --preset tuned --steps-per-round 256 --steps 768 {_SMALL}"
+_DQN = (
+    "--algorithm dqn --env CartPole-v1 --preset tuned --steps-per-round 256 --steps 768 --learning-starts 0 "
+    f"--batch 32 {_SMALL}"
+)
+_SAC = f"--algorithm sac --env Pendulum-v1 --preset zoo --steps-per-round 256 --steps 768 --batch 32 {_SMALL}"
 # So few iterations and trials are always all taken, whatever the processor's rounding.
-_TRPO = f"{_PPO.replace('ppo', 'trpo')} --cg-steps 3 --line-search-steps 1"
+_TRPO = f"{_PPO.replace('ppo', 'trpo').replace('d4', 'zoo')} --cg-steps 3 --line-search-steps 1"
 _PONG = "--env ALE/Pong-v5 --preset atari --envs 2 --steps-per-round 8 --steps 16 --progress none --workers 2"
-_TABLE = "--algorithm q-learning --env Taxi-v4 --steps 8192 --seed 3 --progress none"
+_TABLE = "--algorithm q-learning --env Taxi-v4 --preset basic --steps 8192 --seed 3 --progress none"
 _SPLIT = "--agreement all-reduce --shards 2"
 
 CELLS = {
@@ -41,7 +44,7 @@ CELLS = {
     "sac mpi": f"{_SAC} --collect mpi --workers 2",
     "sac processes, all-reduce": f"{_SAC} --collect processes --workers 2 {_SPLIT}",
     "trpo processes, all-reduce": f"{_TRPO} --collect processes --workers 2 {_SPLIT}",
-    "mappo processes": f"{_PPO.replace('ppo --env Pendulum-v1', 'mappo --env simple_spread_v4')} --collect processes --workers 2",
+    "mappo processes": f"{_PPO.replace('ppo --env Pendulum-v1 --preset d4', 'mappo --env simple_spread_v4 --preset tuned')} --collect processes --workers 2",
     "vtrace on Pong, mpi": f"{_PONG} --algorithm vtrace --collect mpi",
     "dqn on Pong, inference at the learner": f"{_PONG} --algorithm dqn --learning-starts 0 --batch 4 --collect processes --inference learner",
     "q-learning threads, partition": f"{_TABLE} --collect threads --workers 2 --agreement partition --experience model",

@@ -17,13 +17,9 @@ namespace prl {
 // The kinds of warning. python/prl/env_host/warn.py mirrors those that Python raises.
 enum class WarningKind : std::uint8_t {
   kLostPrecision,
-  kGlobalRandom,
   kDeadAgentStays,
   kMissingInfo,
   kOverflow,
-  kHugeReward,
-  kHugeObservation,
-  kClippedActions,
   kCutEpisode,
   kNoFinalObservation,
   kEarlyRandom,
@@ -32,13 +28,11 @@ enum class WarningKind : std::uint8_t {
   kShorterLimit,
   kSlowExit,
   kFailedClose,
-  kSharedVariable,
   kIdenticalAgents,
   kEarlierInfo,
   kFewerInstances,
-  kNarrowStatistics,
 };
-inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kNarrowStatistics) + 1;
+inline constexpr std::size_t kWarningKinds = static_cast<std::size_t>(WarningKind::kFewerInstances) + 1;
 
 class EnvironmentWarnings {
  public:

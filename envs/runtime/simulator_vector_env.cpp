@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cmath>
 #include <cstring>
-#include <limits>
 #include <utility>
 
 #include "core/numerics/aligned_buffer.hpp"
@@ -21,6 +20,19 @@ void require_finite(const float* rows, int i, int size, const char* what) {
   throw EnvironmentError(fmt::format("{} that is {}{}: every value must be a finite float32", what,
                                      std::isnan(*bad) ? "NaN" : "infinite",
                                      size > 1 ? fmt::format(" at index {}", bad - row) : ""));
+}
+
+// Losses and running variances hold squares, and sums of these no longer fit a float32.
+constexpr float kOverflowingValue = 1e17F;
+
+bool is_usable(float value) { return std::abs(value) <= kOverflowingValue; }
+
+void warn_of_overflow(EnvironmentWarnings* warnings, const char* what, float value) {
+  if (warnings == nullptr) return;
+  warnings->raise(WarningKind::kOverflow,
+                  fmt::format("the environment returned {} of {:.3g}, whose square is too large for float32: clip it in "
+                              "the environment",
+                              what, value));
 }
 
 constexpr const char* kOfReset = "reset() returned an observation";
@@ -65,20 +77,16 @@ void SimulatorVectorEnv::check_observation(const float* rows, int i, const char*
   if (setting_.images) return;
   const int size = setting_.observation_size - setting_.image_words;
   const float* row = rows + area(i, setting_.observation_size) + setting_.image_words;
-  ScaleWatch* const watch = setting_.watch.get();
-  const float limit = watch != nullptr ? watch->observation_limit() : std::numeric_limits<float>::max();
-  if (std::all_of(row, row + size, [limit](float value) { return std::abs(value) <= limit; })) return;
+  const float* const unusable = std::find_if_not(row, row + size, is_usable);
+  if (unusable == row + size) return;
   require_finite(row, 0, size, what);
-  for (int index = 0; watch != nullptr && index < size; ++index) {
-    if (std::abs(row[index]) > watch->observation_limit()) watch->report_observation(row[index], index);
-  }
+  warn_of_overflow(setting_.warnings, "an observation", *unusable);
 }
 
 void SimulatorVectorEnv::check_reward(int i) const {
+  if (is_usable(arrays_.rewards[i])) return;
   require_finite(arrays_.rewards, i, 1, "step() returned a reward");
-  if (setting_.watch && std::abs(arrays_.rewards[i]) > setting_.watch->reward_limit()) {
-    setting_.watch->report_reward(arrays_.rewards[i]);
-  }
+  warn_of_overflow(setting_.warnings, "a reward", arrays_.rewards[i]);
 }
 
 void SimulatorVectorEnv::observe(float* rows) const {
@@ -92,7 +100,6 @@ SimulatorCommand SimulatorVectorEnv::next_command(const Episodes& episodes) cons
 
 void SimulatorVectorEnv::step(const float* actions) {
   std::copy_n(actions, area(count(), setting_.action_size), arrays_.actions);
-  if (setting_.watch) setting_.watch->see_actions(actions, count());
   for (std::size_t i = 0; i < episodes_.size(); ++i) arrays_.commands[i] = next_command(episodes_[i]);
   simulator_->run(**setting_.stop);
   finished_ = 0;

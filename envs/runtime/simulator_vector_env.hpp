@@ -11,7 +11,7 @@
 #include "core/actor_setting.hpp"
 #include "core/numerics/random.hpp"
 #include "core/simulator.hpp"
-#include "envs/runtime/scale_watch.hpp"
+#include "envs/runtime/environment_warnings.hpp"
 
 namespace prl {
 
@@ -25,9 +25,9 @@ struct SimulatorEnvSetting {
   RandomPurpose purpose = RandomPurpose::kReset;
   // Points to the flag that ends waits. The owner may exchange the flag between calls.
   const std::atomic<bool>* const* stop = nullptr;
-  std::shared_ptr<ScaleWatch> watch = {};  // null: any finite value passes in silence
-  int image_words = 0;                     // words of pixels at the start of an observation, which need no check
-  int declared_limit = 0;                  // the time limit, whoever imposes it
+  EnvironmentWarnings* warnings = nullptr;  // null: any finite value passes in silence
+  int image_words = 0;                      // words of pixels at the start of an observation, which need no check
+  int declared_limit = 0;                   // the time limit, whoever imposes it
 };
 
 // Every method that resets or steps throws as Simulator::run() does.

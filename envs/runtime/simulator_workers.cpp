@@ -27,7 +27,6 @@ struct Simulated {
   const SimulatorBackend* backend;
   const std::atomic<bool>* const* stop;
   int episodes_each;
-  std::shared_ptr<ScaleWatch> watch;
   std::function<void(Simulator&)> after_first_reset = {};
 
   int observation_size() const { return backend->info.step_observation_size(); }
@@ -46,7 +45,7 @@ struct Simulated {
         .episodes = episodes_each,
         .seed = seed,
         .stop = stop,
-        .watch = watch,
+        .warnings = backend->warnings.get(),
         .image_words = backend->info.observation_size - backend->info.fitted({}).vector_size(),
         .declared_limit = backend->info.time_limit};
     const std::shared_ptr<Simulator> simulator = backend->start(first, count, **stop);
@@ -63,10 +62,7 @@ class Guard {
 
   const std::string& name() const { return context_.backend.name; }
   bool works() const { return works_; }
-  Simulated source(const ActorSetting& setting, int episodes_each) const {
-    return {&context_.backend, &stop_, episodes_each,
-            std::make_shared<ScaleWatch>(*context_.backend.warnings, setting.layout.spec, setting.states == nullptr)};
-  }
+  Simulated source(int episodes_each) const { return {&context_.backend, &stop_, episodes_each}; }
 
   template <typename Call>
   void run(const Call& call, const std::atomic<bool>* stop = nullptr) {
@@ -119,7 +115,7 @@ class SimulatorActor final : public Actor {
 
  private:
   void start(int first, int count) {
-    Simulated source = guard_.source(setting_, setting_.episodes_each);
+    Simulated source = guard_.source(setting_.episodes_each);
     source.after_first_reset = [this](Simulator& simulator) {
       simulator_ = &simulator;
       simulator.host_module(setting_.layout.spec);
@@ -176,7 +172,7 @@ class SimulatorBatch final : public EnvironmentBatch {
         zeros_(area(count, context.backend.info.step_observation_size())),
         absent_(static_cast<std::size_t>(count), kAbsent) {
     guard_.run([&] {
-      batch_ = std::make_unique<BasicRemoteEnvironments<Simulated>>(setting, first, count, guard_.source(setting, 0));
+      batch_ = std::make_unique<BasicRemoteEnvironments<Simulated>>(setting, first, count, guard_.source(0));
     });
   }
 

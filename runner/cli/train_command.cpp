@@ -103,16 +103,6 @@ void warn_if_no_episode_ends(const RunConfiguration& c, const TrainingResult& so
                   steps));
 }
 
-// A run of whole episodes has as many rounds as fit into --steps if every episode reaches the time limit.
-void print_unused_steps(const RunConfiguration& c, const TrainingResult& result) {
-  const bool finished = result.counted_rounds() >= c.rounds;
-  if (c.episodes_per_round() == 0 || !finished || result.environment_steps >= c.steps() / 2) return;
-  fmt::print(
-      "  steps       only {} of {}, since --steps counts every episode at its limit of {} steps: to train longer, give "
-      "--rounds above {}\n",
-      result.environment_steps, c.steps(), environment_of(c).info().time_limit, c.rounds);
-}
-
 // A worker that died has set the stop flag, and the round has ended as after a signal.
 void note_dead_worker(const RunConfiguration& c, TrainingResult& result) {
   try {
@@ -242,7 +232,6 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   outputs.errors().throw_if_any();
   if (options.progress != ProgressStyle::kNone) {
     print_summary(configuration, result);
-    if (!options.rounds) print_unused_steps(configuration, result);
     if (accounting) print_shares(*accounting);
     print_lag(configuration, result);
     if (configuration.auto_workers) {

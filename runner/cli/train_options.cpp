@@ -28,6 +28,7 @@
 #include "runner/config/sb3_keywords.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/config/validation_parts.hpp"
+#include "runner/io/checkpoint_file.hpp"
 #include "runner/io/trained_space.hpp"
 #include "runner/loop/target_return.hpp"
 #include "runner/process/mpi_job.hpp"
@@ -64,9 +65,7 @@ void add_run_options(CLI::App& command, TrainOptions& o) {
   add_network_options(command, c.module);
   add_value(command, "--preset", c.preset, "NAME", "hyperparameters and network (see prl list) [default]");
   add_value(command, "--steps", o.steps, kWhole, "environment steps, in whole rounds [100000; see docs/algorithms.md]");
-  add_value(
-      command, "--rounds", o.rounds, kWhole,
-      "rounds in total, instead of --steps; with whole episodes, --steps counts the most steps that they can take");
+  add_value(command, "--rounds", o.rounds, kWhole, "rounds in total, instead of --steps");
   add_value(command, "--steps-per-round", o.steps_per_round, kWhole,
             "environment steps per round, of all environments [the preset's]");
   add_value(command, "--warmup-rounds", c.warmup_rounds, kWhole,
@@ -193,6 +192,28 @@ void warn_of_thread_pools(RunConfiguration& c) {
   }
 }
 
+// Whether the run resumes one that was planned in rounds, and keeps that plan. Its checkpoint holds the plan as the most
+// steps that those rounds can take.
+bool resumes_counted_rounds(const RunConfiguration& c) {
+  if (c.checkpoint.resume.empty()) return false;
+  bool keeps_rounds = false;
+  CheckpointFile("--resume", c.checkpoint.resume).read_header([&](const Json& header) {
+    const bool has_budget = header.contains(Json::json_pointer("/options/step_budget"));
+    keeps_rounds = !has_budget && header.at("settings").value("/steps", 0L) == c.steps();
+  });
+  return keeps_rounds;
+}
+
+// Rounds of whole episodes differ in length, so the run counts its steps. Every episode has one at least.
+void set_step_budget(long steps, RunConfiguration& c) {
+  const auto* const reinforce = std::get_if<ReinforceSetting>(&c.rule);
+  require(reinforce == nullptr || !reinforce->optimiser.anneal_learning_rate,
+          "--anneal-learning-rate needs the number of rounds, which --steps leaves open for whole episodes: give "
+          "--rounds");
+  c.step_budget = steps;
+  c.rounds = (steps - 1) / c.episodes_per_round() + 1;
+}
+
 // Sets the steps of a round and the number of rounds.
 void set_length(const TrainOptions& options, RulePreset preset, const EnvironmentInfo& info, RunConfiguration& c) {
   if (c.episodes_per_round() > 0 && options.steps_per_round) {
@@ -230,6 +251,7 @@ void set_length(const TrainOptions& options, RulePreset preset, const Environmen
     const long all = options.steps.value_or(usual);
     require_length("--steps", all, kMostSteps);
     c.rounds = (all - 1) / c.steps_per_round + 1;
+    if (c.episodes_per_round() > 0 && !resumes_counted_rounds(c)) set_step_budget(all, c);
   }
 }
 

@@ -102,6 +102,7 @@ Json options_json(const RunConfiguration& c) {
   options.erase("initial_policy");
   if (!c.merge_rate) options.erase("merge_rate");
   if (c.slow_worker >= 0) options["slow_worker"] = fmt::format("{}:{}", c.slow_worker, c.slow_factor);
+  if (c.step_budget > 0) options["step_budget"] = c.step_budget;
   options["checkpoint_every"] = c.checkpoint.every_rounds;
   options["record_points"] = c.record_points;
   options["autoreset"] = c.environment_options.autoreset;

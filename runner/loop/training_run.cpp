@@ -90,7 +90,9 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
     return evaluation;
   };
   const auto evaluate_if_due = [&](long round) {
-    if (!c.evaluates_after(round) || result.curve.empty() || result.curve.back().evaluation) return;
+    const bool is_last_of_budget = c.evaluation.every_rounds > 0 && c.has_spent_budget(result.environment_steps);
+    if (!c.evaluates_after(round) && !is_last_of_budget) return;
+    if (result.curve.empty() || result.curve.back().evaluation) return;
     rounds.pause();
     result.curve.back().evaluation = evaluate(EvaluationPurpose::kCurve);
   };
@@ -101,6 +103,7 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
     // The evaluations so far say nothing of parameters that were taken from another run.
     bool holds_target = c.checkpoint.learner_from.empty() && point_that_holds_target(c, result.curve) != nullptr;
     while (rounds_done < c.warmup_rounds + c.rounds_to_run() && !holds_target && !result.environment_failed) {
+      if (c.has_spent_budget(result.environment_steps)) break;
       const long round = rounds_done;
       if (turn_begins_at(round, c.warmup_rounds)) {
         if (round > start.rounds_done) rounds.pause();
@@ -164,9 +167,9 @@ std::string why_failed(const RunConfiguration& c, const EnvironmentEntry& enviro
   }
   if (result.diverged_round > 0) {
     std::string cause = "lower --learning-rate, or limit --max-gradient-norm";
-    for (const auto kind : {WarningKind::kHugeObservation, WarningKind::kHugeReward, WarningKind::kOverflow}) {
-      const EnvironmentWarnings* const noticed = environment.warnings();
-      if (noticed != nullptr && !noticed->text_of(kind).empty()) cause = noticed->text_of(kind);
+    const EnvironmentWarnings* const noticed = environment.warnings();
+    if (noticed != nullptr && !noticed->text_of(WarningKind::kOverflow).empty()) {
+      cause = noticed->text_of(WarningKind::kOverflow);
     }
     return fmt::format("parameters are no longer finite after round {}: {}", result.diverged_round, cause);
   }

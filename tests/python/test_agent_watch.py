@@ -1,4 +1,4 @@
-"""A world warns of agents that its shared policy cannot tell apart, or whose own bounds clip their actions."""
+"""A world warns of agents that its shared policy cannot tell apart."""
 
 import numpy as np
 import pytest
@@ -15,12 +15,12 @@ def warnings_of(monkeypatch):
     monkeypatch.setattr(warn, "unsent", [])
     monkeypatch.setattr(warn, "_raised", set())
 
-    def play(team, mean=0.0, deviation=1.0, rescale=False):
-        world = World(team, rescale)
+    def play(team, deviation=1.0):
+        world = World(team)
         random = np.random.default_rng(1)
         for _ in range(120):
             world.reset()
-            world.step(random.normal(mean, deviation, world.action_space.shape).astype(np.float32))
+            world.step(random.normal(0, deviation, world.action_space.shape).astype(np.float32))
         return dict(warn.unsent)
 
     return play
@@ -32,12 +32,6 @@ def test_agents_with_identical_observations_are_named(warnings_of, sees, twin):
     assert "agent0" in text and twin in text and "PaddedAgents" in text
 
 
-@pytest.mark.parametrize("bounds", [(16, 30), (-30, -16), (2, np.inf), (-0.01, 0.01)])
-def test_each_agent_is_judged_by_its_own_bounds(warnings_of, bounds):
-    text = warnings_of(Team(bounds=[(-1, 1), bounds]))[warn.Kind.CLIPPED_ACTIONS]
-    assert "agent1" in text and "--rescale-actions" in text
-
-
 @pytest.mark.parametrize(
     ("team", "policy"),
     [
@@ -45,9 +39,6 @@ def test_each_agent_is_judged_by_its_own_bounds(warnings_of, bounds):
         (Team(sees=(0,)), {}),
         (prl.PaddedAgents(Team()), {}),
         (Team(), {"deviation": 0.0}),
-        (Team(bounds=[(-1, 1), (16, 30)]), {"rescale": True}),
-        (Team(bounds=[(-1, 1), (16, 30)]), {"mean": 21.0}),
-        (Team(bounds=[(-1, 1), (0, 1)]), {"mean": -5.0}),
     ],
 )
 def test_a_sound_world_gets_no_warning(warnings_of, team, policy):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from statistics import NormalDist
 from typing import Any
 
 import numpy as np
@@ -12,16 +11,11 @@ from numpy.typing import NDArray
 from prl.env_host.warn import Kind, warn
 
 _STEPS_JUDGED = 100
-# As in envs/runtime/scale_watch.cpp, which sees only the bounds that all agents share.
-_NEARLY_ALL = 0.9
 
 
 class AgentWatch:
-    """`own_boxes` has each agent's action space if its actions are clipped to that, and is empty otherwise."""
-
-    def __init__(self, agents: Sequence[Any], own_boxes: Sequence[Any]) -> None:
+    def __init__(self, agents: Sequence[Any]) -> None:
         self._agents = agents
-        self._boxes = own_boxes
         self._steps = 0
         # These are the groups of agents that have had identical observations in every step.
         self._twins = [list(range(len(agents)))]
@@ -42,8 +36,6 @@ class AgentWatch:
             self._actions[agent].append(actions[agent].flatten())
         if self._steps == _STEPS_JUDGED:
             self._warn_of_twins()
-            for agent, box in enumerate(self._boxes):
-                self._warn_of_clipping(agent, box)
 
     def _warn_of_twins(self) -> None:
         for first, *others in self._twins:
@@ -55,21 +47,4 @@ class AgentWatch:
                     f"the observations of {self._agents[first]!r} and {self._agents[twins[0]]!r} were identical in "
                     f"the first {_STEPS_JUDGED} steps, so their shared policy cannot give them different roles: "
                     "return prl.PaddedAgents(env), which adds each agent's number to its observation",
-                )
-
-    def _warn_of_clipping(self, agent: int, box: Any) -> None:
-        if not self._actions[agent]:
-            return
-        actions = np.array(self._actions[agent])
-        for index, (low, high) in enumerate(zip(box.low.flat, box.high.flat)):
-            clipped = np.mean((actions[:, index] <= low) | (actions[:, index] >= high))
-            # A trained policy may push against any bound, so the bounds must also exclude a new policy's actions.
-            clipped_at_start = 1 - NormalDist().cdf(high) + NormalDist().cdf(low)
-            if low < high and min(clipped, clipped_at_start) > _NEARLY_ALL:
-                remedy = "give" if box.is_bounded() else "give the Box finite bounds, and"
-                warn(
-                    Kind.CLIPPED_ACTIONS,
-                    f"{100 * clipped:.0f} % of the first actions of {self._agents[agent]!r} were clipped to "
-                    f"[{low:g}, {high:g}] at index {index}, because the policy starts around 0: "
-                    f"{remedy} --rescale-actions true",
                 )

@@ -18,7 +18,7 @@ from prl.env_host.tensors import host_array
 from prl.errors import MEASURE_OWN_TRAINER
 
 Writer = Callable[[Any], None]
-# Larger values overflow in training (envs/runtime/scale_watch.cpp).
+# Larger values overflow in training (envs/runtime/simulator_vector_env.cpp).
 LARGEST_USABLE = 1e17
 
 

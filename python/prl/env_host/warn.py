@@ -12,20 +12,17 @@ class Kind(IntEnum):
     """WarningKind of envs/runtime/environment_warnings.hpp."""
 
     LOST_PRECISION = 0
-    GLOBAL_RANDOM = 1
-    DEAD_AGENT_STAYS = 2
-    MISSING_INFO = 3
-    CLIPPED_ACTIONS = 7
-    NO_FINAL_OBSERVATION = 9
-    EARLY_RANDOM = 10
-    TORCH_RANDOM = 11
-    OWN_GENERATOR = 12
-    SHORTER_LIMIT = 13
-    SLOW_EXIT = 14
-    FAILED_CLOSE = 15
-    SHARED_VARIABLE = 16
-    IDENTICAL_AGENTS = 17
-    EARLIER_INFO = 18
+    DEAD_AGENT_STAYS = 1
+    MISSING_INFO = 2
+    NO_FINAL_OBSERVATION = 5
+    EARLY_RANDOM = 6
+    TORCH_RANDOM = 7
+    OWN_GENERATOR = 8
+    SHORTER_LIMIT = 9
+    SLOW_EXIT = 10
+    FAILED_CLOSE = 11
+    IDENTICAL_AGENTS = 12
+    EARLIER_INFO = 13
 
 
 unsent: list[tuple[Kind, str]] = []

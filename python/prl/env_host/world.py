@@ -75,9 +75,7 @@ class World:
         self._pays_departed = False
         self._have_acted: set[int] = set()  # in this episode
         self._departed: dict[int, NDArray[np.float32]] = {}  # those that stay in the rollout, with their observations
-        clips = environment is not self.unwrapped and isinstance(self.agent_actions, spaces.Box) and not rescale
-        own_boxes = [self.unwrapped.action_space(agent) for agent in self.agents] if clips else []
-        self._watch = AgentWatch(self.agents, own_boxes)
+        self._watch = AgentWatch(self.agents)
 
     def truncated_an_agent(self) -> bool:
         """Whether the last step truncated an agent. The world's own flag says only that no agent is left."""

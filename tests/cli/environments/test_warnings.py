@@ -8,16 +8,14 @@ pytestmark = pytest.mark.preloaded("gymnasium")
 
 # The environment, the remedy that is named, and options with which the warning goes away.
 CASES = {
-    "clipped": (odd_env("Sum", actions="far"), "--rescale-actions", "--rescale-actions true"),
-    "huge reward": (odd_env("Sum", pay=1e6), "--normalise-rewards", "--normalise-rewards true"),
-    "huge observation": (odd_env("Sum", offset=1e5), "--normalise-observations", "--normalise-observations true"),
+    "overflow": (odd_env("Sum", pay=1e18), "float32", None),
     "lost precision": (odd_env("Sum", offset=1.7e9) + " --normalise-observations true", "offset", None),
     "endless": (odd_env("Sum", length=0) + " --envs 1 --rounds 5", "--max-episode-steps", "--max-episode-steps 50"),
     "late global draws": (odd_env("Noisy", begin=20), "np_random", None),
     "shared variable": (odd_env("Curriculum"), "Curriculum.episodes", None),
     "dead agent stays": (odd_env("Herd", stays=True) + " --algorithm mappo", "env.agents", None),
     "missing info": (odd_env("Sum") + " --log-info nothing --final-episodes 1", "nothing", None),
-    "no zoo entry": (odd_env("Sum", actions="plain") + " --algorithm sac", "defaults", "--preset fast"),
+    "no zoo entry": (odd_env("Sum", actions="plain") + " --algorithm sac --preset zoo", "defaults", "--preset fast"),
 }
 
 
@@ -40,7 +38,7 @@ def test_each_is_told_once_and_its_remedy_ends_it(tmp_path, case):
 
 @pytest.mark.parametrize("mode", [f"{PROCESSES} --inference learner", MPI, f"{MPI} {FREE} --algorithm a2c"])
 def test_many_workers_tell_it_once(tmp_path, mode):
-    assert len(warnings_of(tmp_path, CASES["huge reward"][0], mode)) == 1
+    assert len(warnings_of(tmp_path, CASES["overflow"][0], mode)) == 1
 
 
 @pytest.mark.parametrize(

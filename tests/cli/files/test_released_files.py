@@ -63,7 +63,8 @@ def test_a_run_ends_where_the_release_ended(tmp_path, stem, options, resumed):
     old = read_json(stem.with_suffix(".json"))
     assert freshness.read_json(stem.with_suffix(".json"), old["kind"]) == old
     resume = ["--resume", stem.with_suffix(".checkpoint")] if resumed else []
-    new = record_of(tmp_path, "train", *options.split(), *resume)
+    preset = [] if resumed else ["--preset", old["configuration"].get("preset", "basic")]
+    new = record_of(tmp_path, "train", *preset, *options.split(), *resume)
     digest = "values_digest" if "values_digest" in old else "parameters_digest"
     assert (new[digest], new["counts"]) == (old[digest], old["counts"])
     assert {field for field in fields(old) - fields(new) if not field.startswith((".machine", ".warnings"))} == set()

@@ -2,7 +2,8 @@
 
 import numpy as np
 import pytest
-from program import ROOT, Program, read_json, run, small, train
+from program import ROOT, Program, read_json, run, small
+from program import train_with_first_preset as train
 from workloads import MPI, PROCESSES, THREADS, read_policy
 
 pytestmark = pytest.mark.preloaded("gymnasium")

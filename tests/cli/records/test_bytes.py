@@ -6,7 +6,8 @@ import math
 from pathlib import Path
 
 import pytest
-from program import ENVIRONMENTS, ROUND_STEPS, counted, missing_gpu, train, skip_unless_it_spawns
+from program import ENVIRONMENTS, ROUND_STEPS, counted, missing_gpu, skip_unless_it_spawns
+from program import train_with_first_preset as train
 
 HEADER_BYTES = 16
 CACHE_LINE_BYTES = 64

@@ -57,7 +57,7 @@ def test_replay_counts_of_split_gradients_are_those_of_all_shards(tmp_path: Path
 
 
 def test_a_replay_smaller_than_a_batch_waits(tmp_path: Path) -> None:
-    options = "--algorithm dqn --env MountainCar-v0 --rounds 2 --batch 600 --collect threads --workers 2"
+    options = "--algorithm dqn --env MountainCar-v0 --n-step 1 --rounds 2 --batch 600 --collect threads --workers 2"
     for schedule in ("lock-step", "free-running"):
         record = train(tmp_path, options, f"--schedule {schedule}")
         assert (record["counts"]["updates"], record["replay"]["sampled"]) == (0, 0)
