@@ -31,7 +31,8 @@ def test_correcting_rollouts_of_the_present_policy_changes_no_bit(tmp_path, work
 @pytest.mark.parametrize(("lag", "results"), [(0, 1), (1, 3)])
 def test_the_settings_differ_only_with_a_lag(tmp_path, lag, results):
     names = ("none", "values", "decoupled")
-    assert len({digest(tmp_path, f"--rounds 3 --lag {lag} --lag-correction {name}") for name in names}) == results
+    options = f"--preset d4 --rounds 3 --lag {lag}"
+    assert len({digest(tmp_path, options, f"--lag-correction {name}") for name in names}) == results
 
 
 @pytest.mark.parametrize("mode", [THREADS, PROCESSES, MPI, f"{THREADS} --learner-threads 2 --shards 1"])

@@ -100,7 +100,7 @@ def test_simulators_learn_the_same_in_processes(tmp_path, rule, environment):
 
 
 def test_sac_updates_at_the_ratio_given_and_sends_actors_only_the_policy(tmp_path):
-    record = train(tmp_path, SAC, "--steps 2560 --collect mpi --workers 2")
+    record = train(tmp_path, SAC, "--preset zoo --steps 2560 --collect mpi --workers 2")
     assert record["counts"]["updates"] == (2560 - 200) // 10
     policy = (3 + 1) * 16 + (16 + 1) * 16 + (16 + 1) * 2
     weights, messages = counted(record, "weights")

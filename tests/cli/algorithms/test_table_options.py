@@ -74,7 +74,7 @@ def test_the_exact_return_of_an_endless_task_is_the_mean_of_many_episodes(tmp_pa
 
 @RUNNERS
 def test_an_unsolved_task_gets_advice(tmp_path, runner):
-    assert "--preset tuned" in train(tmp_path, f"{TAXI} {runner} --steps 10k").output
+    assert "--preset tuned" in train(tmp_path, f"{TAXI} {runner} --preset basic --steps 10k").output
 
 
 @pytest.mark.parametrize("preset", ["basic", "table", "tuned"])

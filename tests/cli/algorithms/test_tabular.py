@@ -51,10 +51,8 @@ def test_record_has_the_documented_fields(tmp_path: Path, options: str) -> None:
 @pytest.mark.parametrize("experience", ["model", "pool"])
 def test_a_partition_has_the_same_bits_for_any_workers(tmp_path: Path, experience: str) -> None:
     teams = ["serial --workers 1", *(f"{place} --workers {w}" for place in ("threads", "processes") for w in (1, 2, 3, 4))]
-    records = [
-        learn(tmp_path, f"--env FrozenLake8x8-v1 --experience {experience} --agreement partition --batch 500 --collect {team}")
-        for team in teams
-    ]
+    options = f"--env FrozenLake8x8-v1 --preset basic --experience {experience} --agreement partition --batch 500"
+    records = [learn(tmp_path, f"{options} --collect {team}") for team in teams]
     assert len({record["values_digest"] for record in records}) == 1
     assert {record["counts"]["updates"] for record in records} == {100_000}
     assert records[0]["counts"]["received_transitions"] == 0
@@ -205,7 +203,7 @@ def test_subsets_are_off_by_what_their_equation_says(tmp_path: Path) -> None:
     record = learn(
         tmp_path,
         "--env RandomMdp-S64-A8 --experience model --gamma 0.8 --steps 4000000 --subsets 4 --collect threads --workers 2 "
-        "--agreement shared --look-every 4000000",
+        "--preset basic --agreement shared --look-every 4000000",
     )
     bias = record["optimum"]["own_bias"]
     assert bias > 0.5

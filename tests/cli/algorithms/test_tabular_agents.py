@@ -39,7 +39,7 @@ def test_q_learning_approaches_the_optimum(tmp_path, agreement, schedule, place)
     ],
 )
 def test_one_worker_equals_the_serial_run(tmp_path, algorithm, mode):
-    options = f"{algorithm} {TASK} --agents 3 --steps 1000"
+    options = f"{algorithm} {TASK} --preset basic --agents 3 --steps 1000"
     serial = learn(tmp_path, options)
     alone = learn(tmp_path, options, f"--collect {mode}")
     assert alone["counts"]["updates"] == serial["counts"]["updates"]
@@ -61,7 +61,7 @@ def test_a_synchronous_run_resumes_bitwise_in_any_place(tmp_path, agreement, alg
 
 def test_the_workers_divide_the_serial_runs_agents(tmp_path):
     """Agents that act at random visit the same pairs, whatever their tables hold."""
-    options = "--algorithm sarsa --epsilon constant:1 --agents 4 --steps 2000"
+    options = "--algorithm sarsa --preset basic --epsilon constant:1 --agents 4 --steps 2000"
     learn(tmp_path, options, "--checkpoint serial")
     learn(tmp_path, options, "--collect mpi --workers 2 --checkpoint divided")
     expected = array("I", checkpoint_file.read(tmp_path / "serial").items["visits"])

@@ -52,7 +52,7 @@ def test_a_run_on_the_stand_in_resumes_from_its_checkpoint_alone(tmp_path, kind)
 
 
 def test_an_interrupted_run_resumes_bitwise(tmp_path):
-    options = f"--algorithm sarsa {HOST} --look-every 200000"
+    options = f"--algorithm sarsa {HOST} --preset basic --look-every 200000"
     saving = "--steps 1000000000000 --checkpoint saved --checkpoint-every 1 --record stopped.json"
     program = Program(f"train {options} {saving}".split(), tmp_path)
     program.await_condition((tmp_path / "saved").exists, "save a checkpoint")

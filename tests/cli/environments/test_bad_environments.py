@@ -73,13 +73,13 @@ def test_what_cannot_work_is_refused_before_training(tmp_path, options):
 def two_rounds(tmp_path_factory):
     """The parameters after the rounds that end before Faulty's step 75."""
     folder = tmp_path_factory.mktemp("sound")
-    train(folder, user_env(folder, "Noise"), "--rounds 2 --shards 2 --save-policy run.policy")
+    train(folder, user_env(folder, "Noise"), "--preset d4 --rounds 2 --shards 2 --save-policy run.policy")
     return read_policy(folder / "run.policy")[1]
 
 
 @pytest.mark.parametrize("fault", CAUSES)
 def test_each_fault_is_named(tmp_path, two_rounds, fault):
-    options = PROCESSES, "--shards 2 --env-timeout 2 --checkpoint kept --checkpoint-every 1"
+    options = PROCESSES, "--preset d4 --shards 2 --env-timeout 2 --checkpoint kept --checkpoint-every 1"
     # Two hanging interpreters may write their stacks into each other.
     who = "first" if fault == "hang" else "all"
     errors, _ = failed_run(tmp_path, user_env(tmp_path, "Faulty", fault=fault, who=who), *options)
@@ -92,7 +92,8 @@ def test_one_failing_environment_ends_every_mode_in_order(tmp_path, two_rounds, 
     skip_unless_it_spawns(mode)
     who = "other" if mode.startswith((PROCESSES, MPI)) and "--spawn-actors" not in mode else "first"
     environment = user_env(tmp_path, "Faulty", fault="exception", who=who, at=715 if FREE in mode else 75)
-    errors, record = failed_run(tmp_path, environment, mode, "--rounds 100000", "--shards 2" * (mode in SYNCHRONOUS))
+    exact = "--preset d4 --shards 2" if mode in SYNCHRONOUS else ""
+    errors, record = failed_run(tmp_path, environment, mode, "--rounds 100000", exact)
     assert "the reactor overheated" in errors
     assert record["counts"]["rounds"] >= 2
     assert np.array_equal(read_policy(tmp_path / "run.policy")[1], two_rounds) == (mode in SYNCHRONOUS)

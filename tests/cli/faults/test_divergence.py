@@ -8,7 +8,7 @@ import pytest
 from program import SMALL, read_json, run
 
 # The entropy bonus raises the standard deviation by e^10 an update, until it overflows.
-DIVERGING = "--env Pendulum-v1 --learning-rate 10 --entropy-coefficient 1000 --steps 1000000".split()
+DIVERGING = "--env Pendulum-v1 --preset d4 --learning-rate 10 --entropy-coefficient 1000 --steps 1000000".split()
 MODES = [
     "--collect serial",
     "--collect processes --workers 2",

@@ -38,7 +38,7 @@ KEEPING = "--checkpoint kept --checkpoint-every 1"
 
 def start(folder: Path, mode: str, *options: str) -> Program:
     words = [word for option in options for word in option.split()]
-    arguments = ["train", *SMALL, "--collect", *mode.split(), *words, "--record", "record.json"]
+    arguments = ["train", *SMALL, "--preset", "d4", "--collect", *mode.split(), *words, "--record", "record.json"]
     return Program(arguments, folder)
 
 
@@ -61,7 +61,7 @@ def interrupted_record(program: Program, mode: str) -> dict[str, Any]:
 
 
 def digest_after(folder: Path, rounds: int, shards: int, lag: int = 0, mode: str = "serial") -> str:
-    record = train(folder, f"--collect {mode} --steps {rounds * ROUND_STEPS} --shards {shards} --lag {lag}")
+    record = train(folder, "--preset d4", f"--collect {mode} --steps {rounds * ROUND_STEPS} --shards {shards} --lag {lag}")
     return str(record["parameters_digest"])
 
 

@@ -39,7 +39,7 @@ def kept(folder: Path, *options: str) -> tuple[Path, dict[str, Any]]:
 
 @pytest.mark.parametrize(("options", "begun", "resumed"), [
     ("--algorithm q-learning --agents 3 --replay 50 --replay-batch 4 --epsilon linear:0.9:0.1:3000", "", ""),
-    ("--algorithm sarsa --agents 2 --exploring-starts", "", ""),
+    ("--algorithm sarsa --preset basic --agents 2 --exploring-starts", "", ""),
     (MODEL, "", ""),
     (f"{MODEL} --agreement partition --batch 400", "--collect processes --workers 3", "--collect threads --workers 3"),
     (f"{MODEL} --agreement experience --batch 400", "--collect threads --workers 2", "--collect processes --workers 2"),
