@@ -128,14 +128,13 @@ def test_values_given_to_the_function_arrive_as_given(tmp_path, monkeypatch, giv
     assert json.loads(Path("given.json").read_text()) == repr(sorted((expected or given).items()))
 
 
-def test_evaluations_put_no_more_instances_into_an_interpreter_than_training(tmp_path):
+def test_a_simulator_that_allows_one_instance_in_a_process_is_trained_and_evaluated(tmp_path):
     environment = odd_env("OnlyOne")
     options = environment, "--envs 2 --rounds 1 --final-episodes 3 --save-policy run.policy"
-    modes = PROCESSES, "--collect threads --workers 1 --grain 1"
-    first, second = (train(tmp_path, *options, mode) for mode in modes)
+    first, second = (train(tmp_path, *options, mode) for mode in (PROCESSES, "--collect serial"))
     assert first["parameters_digest"] == second["parameters_digest"]
     assert len(evaluated(tmp_path, environment, "--episodes 3")) == 3
-    outcome = run(["evaluate", "run.policy", *environment.split(), "--evaluation-instances", "2"], tmp_path)
+    outcome = run(["evaluate", "run.policy", *environment.split(), "--instances-per-process", "2"], tmp_path)
     assert outcome.status == 1 and "already running" in outcome.errors
 
 
@@ -145,7 +144,7 @@ def test_an_evaluation_has_the_same_eight_instances_in_every_mode(tmp_path, mode
     options = "--envs 6 --steps-per-round 48 --rounds 1 --final-episodes 11 --save-policy run.policy"
     record = train(tmp_path, environment, mode, options)
     assert record["final_evaluation"]["returns"] == [7 + episode % 8 for episode in range(11)]
-    assert evaluated(tmp_path, environment, "--episodes 11") == [1 + episode % 8 for episode in range(11)]
+    assert evaluated(tmp_path, environment, "--episodes 11") == [16 + episode % 8 for episode in range(11)]
 
 
 @pytest.mark.preloaded(None)
