@@ -26,11 +26,13 @@ Rule = Callable[[str, str], str]
 _VARIABLE = "a variable that a command begins with"
 _PLACEHOLDER = r"\{(?:\d+ ?\* ?)?(?:workers|one_worker_less|seed|replicate|output)\}"
 _HARMLESS_SETTING = re.compile(rf"(?:(?:-?\d{{1,5}}|{_PLACEHOLDER})(?:[.,]|$))*|true|false", re.IGNORECASE)
-_NO_SECRET = re.compile(rf"true|false|none|null|localhost|127\.0\.0\.1|host\d+|{OMITTED}.*|", re.IGNORECASE)
+_NO_SECRET = re.compile(rf"true|false|none|null|-?\d{{1,3}}|localhost|127\.0\.0\.1|host\d+|{OMITTED}.*|", re.IGNORECASE)
 _PUNCTUATION = re.compile("[/=: ]")
 _ASSIGNMENT = re.compile(r"([+-]*[\w.-]+=)(.*)", re.DOTALL)
-# What comes before the value in NAME=value, "name": "value" and --name value.
-_NAME = re.compile(r"""(?<![\w.-])([\w.-]{1,80})(?:=|["']? ?[:=] ?(?=["'])|["']: ?)|(?<![\w.-])(--[\w.-]+) +(?!--)""")
+# What comes before the value in NAME=value, "name": "value", --name value and "--name", "value".
+_NAME = re.compile(
+    r"""(?<![\w.-])([\w.-]{1,80})(?:=|["']? ?[:=] ?(?=["'])|["']: ?)|(?<![\w.-])(--[\w.-]+)(?: +|["'], *)(?!["']?--)"""
+)
 _VALUE = re.compile(r""""((?:\\.|[^"\\\n])*)"|'([^'\n]*)'|([^\s'"&,;)}\]]+)""")
 _HOST_KEY = re.compile(r"(.*[-_.])?host_?(name)?", re.IGNORECASE)
 # A URL's user and password, and then its host.

@@ -25,10 +25,11 @@ bool has_private_value(std::string_view name) {
   return name.size() <= kLongestName && std::regex_search(name.begin(), name.end(), pattern);
 }
 
-// A switch such as use_auth=true tells nothing.
-bool is_switch(std::string_view value) {
-  return value == "true" || value == "false" || value == "True" || value == "False" || value == "None" ||
-         value == "null";
+// A switch or a small number, as in use_auth=true or key=2, is a setting of the task and no secret.
+bool is_plain_setting(std::string_view value) {
+  constexpr std::size_t kLongest = 5;  // std::regex recurses for each character
+  static const std::regex pattern(R"(true|false|none|null|-?\d{1,3})", std::regex::icase);
+  return value.size() <= kLongest && std::regex_match(value.begin(), value.end(), pattern);
 }
 
 // The length of the quoted text, bracketed group or bare word that `text` begins with.
@@ -55,11 +56,14 @@ std::size_t length_of_value(std::string_view text) {
   return text.size();
 }
 
-// The length of what joins a name to its value, as in `a=1`, `"a": 1` and `--a 1`; 0 if no value follows.
+// The length of what joins a name to its value, as in `a=1`, `"a": 1`, `--a 1` and `"--a", 1`; 0 if no value follows.
 std::size_t length_of_assignment(std::string_view name, std::string_view rest) {
   const std::size_t sign = rest.find_first_not_of("\"' ");
   if (sign == kNotFound) return 0;
-  if (rest[sign] == '=' || rest[sign] == ':') return std::min(rest.find_first_not_of(' ', sign + 1), rest.size());
+  const bool is_listed_flag = name.starts_with("--") && rest[sign] == ',';
+  if (rest[sign] == '=' || rest[sign] == ':' || is_listed_flag) {
+    return std::min(rest.find_first_not_of(' ', sign + 1), rest.size());
+  }
   return name.starts_with("--") && rest.starts_with(' ') ? rest.find_first_not_of(' ') : 0;
 }
 
@@ -111,7 +115,7 @@ class Redactor {
 
   void omit_value(std::size_t length) {
     std::string_view value = rest_.substr(0, length);
-    if (value.empty() || is_switch(value)) return keep(length);
+    if (value.empty() || is_plain_setting(value)) return keep(length);
     if (value.size() > 1 && kQuotes.find(value.front()) != kNotFound) value = value.substr(1, value.size() - 2);
     secrets_.emplace_back(value);
     omit(length);

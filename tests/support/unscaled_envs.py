@@ -44,3 +44,7 @@ class Dial(Gauge):
         low = self.action_space.low[0]
         share = (action[0] - low) / (self.action_space.high[0] - low)
         return 1 - 2 * abs(share - (0.75 if self.is_high else 0.25))
+
+
+def clipped_dial():
+    return gymnasium.wrappers.RecordEpisodeStatistics(gymnasium.wrappers.ClipAction(Dial(low=40, high=90)))

@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+import copy
 import json
 import math
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
+import gymnasium
 import numpy as np
 from gymnasium import spaces
 from numpy.typing import NDArray
 
 from prl.env_host.errors import ContractError
+from prl.env_host.warn import layers_of
 from prl.errors import MEASURE_OWN_TRAINER
 
 Reader = Callable[[NDArray[np.float32]], Any]
@@ -70,6 +73,15 @@ def bounds_of(space: Any) -> list[float]:
     if not isinstance(space, spaces.Box):
         return []
     return [float(bound) for pair in zip(space.low.flat, space.high.flat) for bound in pair]
+
+
+def show_clipped_bounds(environment: Any) -> None:
+    """Gymnasium's ClipAction declares an unbounded space, which would hide bounds that need rescaling."""
+    for layer in layers_of(environment):
+        if type(layer) is gymnasium.wrappers.ClipAction:
+            layer.action_space = copy.deepcopy(layer.env.action_space)
+        if isinstance(layer, gymnasium.ActionWrapper) or not type(layer).__module__.startswith("gymnasium."):
+            return
 
 
 def require_rescalable(space: Any) -> None:

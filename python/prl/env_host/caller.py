@@ -83,7 +83,7 @@ def write(environment: str, path: str) -> None:
             import cloudpickle
 
             specs[name] = _digest_of_spec(spec), cloudpickle.dumps(dataclasses.replace(spec, entry_point=maker))
-    modules: dict[str, dict[str, tuple[bytes, bytes | None]]] = {}
+    modules: dict[str, dict[str, tuple[bytes, bytes | None, bool]]] = {}
     for file, module in _users_modules():
         # The workers import the running script only if the environment's name leads to it.
         if module is sys.modules["__main__"] and Path(file).stem not in environment:
@@ -91,7 +91,8 @@ def write(environment: str, path: str) -> None:
         modules[file] = {}
         for name, value in _variables(module).items():
             fingerprint = Fingerprint(value)
-            modules[file][name] = fingerprint.digest, _pickled(value) if fingerprint.is_complete else None
+            data = _pickled(value) if fingerprint.is_complete else None
+            modules[file][name] = fingerprint.digest, data, fingerprint.has_run
     folders = [os.path.abspath(folder) for folder in sys.path]
     written = {"env": environment, "modules": modules, "specs": specs, "path": folders, "python": sys.version_info[:2]}
     with open(path, "wb") as output:
@@ -149,12 +150,18 @@ def _assign(module: ModuleType, name: str, value: Any) -> None:
 def _differences(file: str, module: ModuleType) -> dict[str, bytes | None]:
     """The caller's pickled values of the variables that differ in this interpreter."""
     own = _variables(module)
-    return {
-        name: data
-        for name, (digest, data) in _read()["modules"][file].items()
-        # A script defines more variables when it runs than when it is imported, and those may be anything.
-        if (Fingerprint(own[name]).digest != digest if name in own else data is not None)
-    }
+    differences = {}
+    for name, (digest, data, has_run) in _read()["modules"][file].items():
+        if name not in own:
+            # A script defines more variables when it runs than when it is imported, and those may be anything.
+            differs = data is not None
+        elif has_run and (own[name] is None or (isinstance(own[name], (list, dict)) and not own[name])):
+            differs = False  # the caller's instances have filled it, and the worker's will
+        else:
+            differs = Fingerprint(own[name]).digest != digest
+        if differs:
+            differences[name] = data
+    return differences
 
 
 def _adopt_imported() -> None:

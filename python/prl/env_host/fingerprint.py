@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import io
 import os
 import re
 import sys
@@ -28,11 +29,12 @@ def is_installed(file: str) -> bool:
 class Fingerprint:
     """`digest` is the same for equal values. Of a library's object, such as a generator, it covers only the type.
 
-    `is_complete` says that the value contains no such object.
+    `is_complete` says that the value contains no such object, and `has_run` that it contains an environment or a log.
     """
 
     def __init__(self, value: Any) -> None:
         self.is_complete = True
+        self.has_run = False
         self._hash = hashlib.sha256()
         self._ancestors: set[int] = set()
         try:
@@ -94,4 +96,6 @@ class Fingerprint:
         if callable(value) and hasattr(value, "__name__"):
             return value.__name__, ()  # a compiled function, or a method
         self.is_complete = False
+        if hasattr(kind, "step") or (issubclass(kind, io.IOBase) and (value.closed or value.writable())):
+            self.has_run = True
         return "", ()

@@ -13,12 +13,10 @@ from typing import Any
 import numpy as np
 from gymnasium import Space
 
-from prl.env_host import unseeded_generators
+from prl.env_host import global_random, unseeded_generators
 from prl.env_host.attributes import own_attribute, own_values
+from prl.env_host.unseeded_generators import is_unseeded, seed_of
 from prl.env_host.warn import Kind, layers_of, warn
-
-# Without a seed, NumPy takes 128 bits from the system. Seeds that people choose are smaller.
-_LARGEST_NUMPY_SEED = 2**64
 
 
 def _generators_in(value: Any, with_spaces: bool) -> Iterator[Any]:
@@ -67,17 +65,6 @@ def _noted_places(with_spaces: bool) -> dict[Any, str]:
     return places
 
 
-def _seed_of(generator: Any) -> Any:
-    """The generator's SeedSequence, or None for a RandomState that was seeded with a number."""
-    seed = getattr(generator, "_seed_seq", None)  # NumPy 1.25 made it public
-    return seed if isinstance(seed, np.random.SeedSequence) else None
-
-
-def _is_unseeded(generator: Any) -> bool:
-    seed = _seed_of(generator)
-    return seed is not None and isinstance(seed.entropy, int) and seed.entropy > _LARGEST_NUMPY_SEED
-
-
 class GeneratorWatch:
     """Watches constructed environments' generators. Call look() after `next_look` steps, which grows each time."""
 
@@ -87,7 +74,7 @@ class GeneratorWatch:
         self._first_states: dict[Any, Any] = {}
         # Constructors often sample a space only to learn a shape, so those draws do not count.
         for generator in self._generators(with_spaces=False):
-            if _is_unseeded(generator) and self._has_drawn(generator):
+            if is_unseeded(generator) and self._has_drawn(generator):
                 name = self._name_of(generator, with_spaces=False)
                 warn(
                     Kind.EARLY_RANDOM,
@@ -101,7 +88,9 @@ class GeneratorWatch:
         self.next_look *= 4
         self._look_at_torch()
         for generator, shared in self._generators(with_spaces=True).items():
-            if not (shared or _is_unseeded(generator)) or not self._has_drawn(generator):
+            if generator in global_random.module_generators:
+                continue
+            if not (shared or is_unseeded(generator)) or not self._has_drawn(generator):
                 continue
             if shared:
                 fault = "which belongs to no instance and gets no seed from prl, so instances may play the same episodes"
@@ -139,7 +128,7 @@ class GeneratorWatch:
     def _has_drawn(self, generator: Any) -> bool:
         first_state = self._first_states.get(generator)
         if first_state is None:
-            seed = _seed_of(generator)
+            seed = seed_of(generator)
             if seed is None:
                 return False
             first_state = type(generator)(seed).state

@@ -14,6 +14,7 @@ import pickle
 import select
 import signal
 import time
+import weakref
 from collections.abc import Callable
 from typing import Any
 
@@ -51,6 +52,8 @@ class InstanceProcesses:
         self._answers = select.poll()
         self._answers.register(self._ring.to_interpreter.reader, select.POLLIN)
         self._sleepy_requests = 0
+        self._spaces: object = None
+        self._written_files: set[str] = set()
         self.description = ""
 
     def start(self) -> tuple[Member, range] | None:
@@ -60,7 +63,6 @@ class InstanceProcesses:
         faulthandler.unregister(HANG)
         signal.signal(HANG, self._report_hang)
         own = self._to_first
-        first_spaces = None
         for place, rows in enumerate(self._rows):
             following = Pipe(*os.pipe())
             if self._fork(forker, place) == 0:
@@ -73,15 +75,11 @@ class InstanceProcesses:
                 os.close(own.reader)
                 os.close(own.writer)
             own = following
-            description, spaces = self._await_description()
-            if place == 0:
-                self.description = description
-                first_spaces = spaces
-            elif spaces != first_spaces:
-                raise ContractError("its spaces differ from one instance to the next")
+            self._admit(*self._await_description())
             process_memory.require_room(self._living[-1], place + 1, len(self._rows))
         # The module's exit handlers run in the processes that have used it.
         atexit._clear()
+        atexit.register(weakref.finalize._exitfunc)  # type: ignore[attr-defined]  # or finalizers run too late
         return None
 
     def _fork(self, forker: Forker, place: int) -> int:
@@ -97,6 +95,19 @@ class InstanceProcesses:
             self._ring.processes[place] = process
             self._living.append(process)
         return process
+
+    def _admit(self, description: str, spaces: object, written_files: set[str]) -> None:
+        if not self.description:
+            self.description = description
+            self._spaces = spaces
+        if spaces != self._spaces:
+            raise ContractError("its spaces differ from one instance to the next")
+        if overwritten := written_files & self._written_files:
+            raise ContractError(
+                f"each instance's process imports the module anew, and so overwrites {min(overwritten)}: open a file "
+                "for each worker_index in the constructor, or give --instances-per-process as large as --envs"
+            )
+        self._written_files |= written_files
 
     def _await_description(self) -> Any:
         self._await_answer()

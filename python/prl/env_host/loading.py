@@ -18,6 +18,7 @@ from typing import Any
 import gymnasium
 
 from prl.env_host import caller, pickled
+from prl.env_host.actions import show_clipped_bounds
 from prl.env_host.errors import WRAP, ContractError
 from prl.env_host.vec_env import VecEnvAdapter, is_vec_env
 from prl.env_host.world import TURN_BASED, World
@@ -202,6 +203,7 @@ class Factory:
                 "it is a PettingZoo environment without possible_agents: set that to the names of all agents"
             )
         check_interface(environment)
+        show_clipped_bounds(environment)
         return environment
 
     def first(self, index: int, count: int) -> Any:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import gc
 import os
 import sys
@@ -120,7 +121,7 @@ def _runner_of(batch: Any, rows: range, count: int) -> Callable[..., None]:
     shared = batch.map(MEMORY) if len(rows) == count else batch.map(MEMORY, rows.start, count)
     if hasattr(batch, "use_native_steps") and open_steps(MEMORY, shared, rows):
         batch.use_native_steps(load_step_all())
-    return lambda again=bool: batch.run(shared, again)
+    return functools.partial(batch.run, shared)
 
 
 def _serve_in_one_process(maker: Maker, count: int, first_path: Sequence[str], closing: contextlib.ExitStack) -> None:
@@ -145,7 +146,9 @@ def _serve_as_member(maker: Maker, member: Member, rows: range, count: int) -> N
     batch = maker.host(rows).batch
     stop_mujoco_timers()
     description = batch.description
-    member.describe((str(description), (description.parts, description.agents, head_of(description.action_space))))
+    spaces = (description.parts, description.agents, head_of(description.action_space))
+    own_files = maker.written_files if maker.setting.hosting == "imported" else set()
+    member.describe((str(description), spaces, own_files))
     if member.await_request(b""):
         _serve_steps(_runner_of(batch, rows, count), rows, (), member.await_request)
 

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 import gymnasium
 
-from prl.env_host import ending, forking
+from prl.env_host import ending, forking, global_random
 from prl.env_host.atari import AtariBatch
 from prl.env_host.batch import Batch
 from prl.env_host.connection import answer, tell_limit
@@ -57,6 +57,8 @@ class Maker:
         self._seeding = ConstructorSeeds(self.setting.seed)
         self._factory: Factory | None = None
         self._import_survives_fork = True
+        self._module_generators: dict[Any, int] = {}
+        self.written_files: set[str] = set()  # those that the import has opened, and does not append to
 
     def load(self) -> Factory:
         """Imports the user's module, unless this process has done so or was forked from one that had."""
@@ -66,11 +68,14 @@ class Maker:
         start_noting_spaces()
         watch_global_seeds()
         before = forking.unforkable_resources()
+        written_before = forking.rewritten_files()
         answer("P" + (_IMPORTS_ANEW if self.setting.hosting == "imported" else ""))
         with self._seeding.importing():
             self._factory = Factory(self.name, self.arguments, self.setting.rescale, self.setting.order)
             if self.name.startswith("gym:"):
                 _import_registered(self.name.removeprefix("gym:"))
+        self._module_generators = global_random.find_module_generators()
+        self.written_files = forking.rewritten_files() - written_before
         self._import_survives_fork = forking.unforkable_resources() <= before
         return self._factory
 
@@ -100,6 +105,7 @@ class Maker:
             self._close_later(made, 1)
         if setting.autoreset != "auto":
             raise ContractError("--autoreset is for a vector environment, and prl resets this one itself: omit it")
+        global_random.module_generators.update(self._module_generators)
         batch = Batch(environments, setting)
         if setting.replay_check and not setting.described:
             batch.warnings = instance_warnings(environments[0], factory, self._seeding, setting, lambda: answer("P"))

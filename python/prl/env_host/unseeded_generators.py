@@ -21,13 +21,14 @@ from prl.env_host.warn import Kind, warn
 
 # An environment may make a generator in every step, and noting one can take a millisecond.
 _MOST_LOOKS = 256
-# Without a seed, PyTorch takes at least 53 bits from the system. Seeds that people choose are smaller.
+# Without a seed, NumPy takes 128 bits from the system and PyTorch at least 53. Seeds that people choose are smaller.
 LARGEST_TORCH_SEED = 2**32
+_LARGEST_NUMPY_SEED = 2**64
 
 # The file and line that made each bit generator.
 places: dict[Any, str] = {}
 places_of_spaces: dict[Any, str] = {}
-_python_generators: weakref.WeakSet[random.Random] = weakref.WeakSet()
+python_generators: weakref.WeakSet[random.Random] = weakref.WeakSet()
 _pauses: list[None] = []
 looks = 0  # how often the environment has asked the system for a seed, up to _MOST_LOOKS
 
@@ -40,6 +41,17 @@ def not_noting() -> Iterator[None]:
         yield
     finally:
         _pauses.pop()
+
+
+def seed_of(generator: Any) -> Any:
+    """The generator's SeedSequence, or None for a RandomState that was seeded with a number."""
+    seed = getattr(generator, "_seed_seq", None)  # NumPy 1.25 made it public
+    return seed if isinstance(seed, np.random.SeedSequence) else None
+
+
+def is_unseeded(generator: Any) -> bool:
+    seed = seed_of(generator)
+    return seed is not None and isinstance(seed.entropy, int) and seed.entropy > _LARGEST_NUMPY_SEED
 
 
 def _being_made() -> list[Any]:
@@ -88,9 +100,9 @@ def _note_python_generators() -> None:
     @functools.wraps(original)
     def seed(generator: random.Random, a: Any = None, version: int = 2) -> None:
         if a is None:
-            _python_generators.add(generator)
+            python_generators.add(generator)
         else:
-            _python_generators.discard(generator)
+            python_generators.discard(generator)
         original(generator, a, version)
 
     random.Random.seed = seed  # type: ignore[method-assign, assignment]
@@ -99,12 +111,12 @@ def _note_python_generators() -> None:
 def seed_anew() -> None:
     """Gives the unseeded generators other seeds from the system. All forks would otherwise draw the same numbers."""
     with not_noting():
-        for generator in (*places, *places_of_spaces):
+        for generator in filter(is_unseeded, (*places, *places_of_spaces)):
             has_drawn = str(generator.state) != str(type(generator)(generator._seed_seq).state)
             generator.__init__()
             if has_drawn:
                 generator.random_raw()  # generator_watch.py still has to see that
-    for python_generator in list(_python_generators):
+    for python_generator in list(python_generators):
         python_generator.seed()
     torch = sys.modules.get("torch")
     if torch is not None and torch.initial_seed() > LARGEST_TORCH_SEED:

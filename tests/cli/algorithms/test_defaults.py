@@ -73,6 +73,7 @@ def test_actions_far_from_zero_are_learned_and_predicted(tmp_path, options):
         (f"{dial(-0.01, 0.01)} --initial-log-std -5", False),
         (f"{dial(-100, 100)} --preset cleanrl", False),
         (f"{dial(40, 90)} --rescale-actions false", False),
+        (f"{ENVS}:clipped_dial", True),
         (dial(-2, 2), False),
         (dial(-1e30, 1e30), False),
         (f"--algorithm ippo --env py:{ROOT}/tests/support/team_env.py:Team --env-arg bounds=[(-1,1),(0,0.01)]", True),

@@ -65,6 +65,21 @@ def test_a_worker_imports_once_and_its_forks_repeat_no_numbers_and_no_output(tmp
     assert sorted((tmp_path / "headed").read_text().split()) == ["0", "1", "2", "3", "4", "header", "header"]
 
 
+def test_a_modules_seeded_generators_give_each_instance_other_numbers_in_any_mode(tmp_path):
+    serial, threads = (
+        train(tmp_path, f"{ENVIRONMENTS}:Drawing", SHORT, "--final-episodes 8", mode)
+        for mode in ("", "--collect threads --workers 4")
+    )
+    assert len(set(serial["final_evaluation"]["returns"])) == 8 and not serial["warnings"]
+    assert serial["parameters_digest"] == threads["parameters_digest"]
+
+
+def test_a_file_that_each_import_would_overwrite_is_refused_with_the_way_on(tmp_path):
+    (tmp_path / "own.py").write_text("import gzip\nfrom sharing_envs import Echo\nLOG = gzip.open('rows.gz', 'wt')")
+    outcome = run(training_words(f"--env py:own.py:Echo {SHORT}"), tmp_path, environment=AS_MODULE)
+    assert outcome.status == 1 and "rows.gz" in outcome.errors and "--instances-per-process" in outcome.errors
+
+
 def test_gymnasiums_own_tasks_stay_in_the_interpreter_and_registered_ones_do_not(tmp_path):
     (tmp_path / "registering.py").write_text(
         "import os, gymnasium\n"

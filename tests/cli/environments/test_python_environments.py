@@ -19,7 +19,7 @@ def learned(record):
 
 
 def test_synchronous_modes_are_bitwise_identical(tmp_path):
-    options = user_env(tmp_path, "Walk", actions="box"), NORMALISE, "--rounds 3 --shards 2"
+    options = user_env(tmp_path, "Walk", actions="box"), NORMALISE, "--rescale-actions false --rounds 3 --shards 2"
     results = {mode: learned(train(tmp_path, *options, mode)) for mode in (*SYNCHRONOUS, f"{THREADS} --grain 3")}
     assert results == dict.fromkeys(results, results["--collect serial"])
     assert learned(train(tmp_path, *options, "--seed 2")) != results["--collect serial"]

@@ -1,6 +1,7 @@
 """Runs train the task that the user has defined, and report its returns."""
 
 import sys
+import threading
 
 import gymnasium
 import pytest
@@ -57,6 +58,8 @@ def test_variables_that_the_caller_changed_take_effect_or_are_refused(monkeypatc
     for env in (wrapped_envs.Waged, f"py:{wrapped_envs.__file__}:Waged", "gym:Waged-v0"):
         assert mean_return(env) == 4 * 2 * 3 * 5 * 7
     monkeypatch.setattr(wrapped_envs, "LOG", sys.stderr)
+    assert mean_return(wrapped_envs.Waged) == 4 * 2 * 3 * 5 * 7
+    monkeypatch.setattr(wrapped_envs, "LOG", threading.Lock())
     with pytest.raises(prl.Error, match=r"wrapped_envs\.LOG") as refusal:
         mean_return(wrapped_envs.Waged)
     assert refusal.value.status == 2

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from program import expect_usage_error, run, train
 
-BASE = "--env CartPole-v1 --steps 512 --seed 5"
+BASE = "--env CartPole-v1 --preset d4 --steps 512 --seed 5"
 MODES = [
     "serial",
     "threads --workers 2",

@@ -80,6 +80,7 @@ def test_a_stopped_asynchronous_run_saves_its_last_parameters(tmp_path, mode):
     ],
 )
 def test_a_stopped_table_resumes_bitwise(tmp_path, mode):
+    mode += " --preset basic"  # Its epsilon does not depend on the run's length.
     steps = stopped(tmp_path, f"{mode} {ENDLESS}".split())["counts"]["environment_steps"]
     assert checkpoint_file.read(tmp_path / "saved").header["measured"]["steps"] == steps
     again, whole = (record_of(tmp_path, f"{words} --steps {steps + 5000}") for words in ("--resume saved", mode))
@@ -92,6 +93,7 @@ def test_a_stopped_table_resumes_bitwise(tmp_path, mode):
     "mode", ["serial", "threads --workers 2 --schedule pipelined", "processes --workers 2 --agreement all-reduce"]
 )
 def test_a_finished_run_is_extended(tmp_path, mode):
+    mode += " --anneal-learning-rate false"
     train(tmp_path, f"--collect {mode} --rounds 2 --checkpoint saved")
     record_of(tmp_path, "--resume saved --checkpoint copy")
     assert what_is_learned(record_of(tmp_path, "--resume copy --steps 1280")) == what_is_learned(

@@ -14,10 +14,11 @@ PRIVATE = (
     "db_password=20481024",
     'login={"user":"me","apiKey":"hush-2"}',
     "url=redis://me:hush/3@far.example:6379/0?access_token=hush-4",
+    'flags=["--api-key","hush-5"]',
     f"server={socket.gethostname()}:80",
     f"maps=['{ROOT}/a.map']",
 )
-HARMLESS = ("keyboard=qwertz", "max_tokens=7", "use_auth=true")
+HARMLESS = ("keyboard=qwertz", "max_tokens=7", "use_auth=true", "key=2")
 
 
 def given(*arguments):

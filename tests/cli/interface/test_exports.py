@@ -22,6 +22,7 @@ pytestmark = [pytest.mark.preloaded("torch"), pytest.mark.usefixtures("one_torch
 NETWORKS = f"py:{ROOT}/tests/support/entry_networks.py"
 NORMALISED = "--normalise-observations true"
 RESCALED = "--rescale-actions true"
+CLIPPED = "--rescale-actions false"
 PPO = "--epochs 1 --minibatch 32"
 REPLAY = "--learning-starts 60 --batch 8"
 RELEASED = [path for path in sorted(ROOT.glob("tests/released/*/*.policy")) if "network" not in read_policy(path)[0]]
@@ -73,10 +74,10 @@ def check_actions(act, steps, space):
     ("sees", "does", "options"),
     [
         ("level", "valves", f"{PPO} {NORMALISED} {RESCALED} --sde true"),
-        ("choices", "narrow", f"{PPO} --recurrent lstm --policy-hidden 4 --activation relu"),
+        ("choices", "narrow", f"{PPO} {CLIPPED} --recurrent lstm --policy-hidden 4 --activation relu"),
         ("choices", "nested", PPO),
         ("geared", "several", f"{PPO} {NORMALISED}"),
-        ("camera", "narrow", PPO),
+        ("camera", "narrow", f"{PPO} {CLIPPED}"),
         ("filmed", "one", f"{PPO} {NORMALISED}"),
         ("mixed", "one", f"--algorithm dqn {REPLAY} --dueling true"),
         ("choices", "amounts", f"--algorithm sac {REPLAY} {RESCALED}"),
@@ -108,7 +109,7 @@ def test_a_module(tmp_path, exported, sees, does, options, keywords):
 
 def test_a_compiled_module_loads_into_the_plain_class_too(tmp_path, exported, monkeypatch):
     monkeypatch.setenv("TORCHINDUCTOR_CACHE_DIR", str(tmp_path))
-    steps = evaluated_steps(tmp_path, "codes", "narrow", f"--network {NETWORKS}:compiled {PPO}")
+    steps = evaluated_steps(tmp_path, "codes", "narrow", f"--network {NETWORKS}:compiled {PPO} {CLIPPED}")
     space = entry_envs.ACTIONS["narrow"]
     check_actions(follow(exported(), lambda: entry_networks.Waves(None, space)), steps, space)
 
@@ -123,7 +124,7 @@ def test_a_file_that_draws_numbers_when_it_is_imported(tmp_path, exported):
     source = inspect.getsource(entry_networks).replace("+ self.phases", "+ self.phases + SHIFT")
     source += "SHIFT = torch.randn(8)\n"
     (tmp_path / "drawing.py").write_text(source)
-    steps = evaluated_steps(tmp_path, "codes", "narrow", f"--network py:drawing.py:Waves {PPO}")
+    steps = evaluated_steps(tmp_path, "codes", "narrow", f"--network py:drawing.py:Waves {PPO} {CLIPPED}")
     source += "import entry_envs\nmake_module = lambda: Waves(None, entry_envs.ACTIONS['narrow'])"
     notes = re.sub("# Import.*", lambda _: source, exported())
     check_actions(follow(notes), steps, entry_envs.ACTIONS["narrow"])

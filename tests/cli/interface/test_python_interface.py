@@ -118,8 +118,10 @@ def test_damaged_policies_are_refused(tmp_path, damage):
 def test_train_returns_the_record_of_the_same_command(tmp_path):
     environment = f"{SUPPORT}/user_envs.py:Walk"
     options = {"epochs": 1, "hidden": np.array([16, 16]), "steps_per_round": 256, "envs": 8, "steps": 512, "seed": None}
-    record = prl.train(env=environment, env_arg={"actions": "box"}, normalise_rewards=True, **options)
-    typed = train(tmp_path, f"--env {environment} --env-arg actions=box --normalise-rewards true --steps 512")
+    options |= {"normalise_rewards": True, "rescale_actions": False}
+    record = prl.train(env=environment, env_arg={"actions": "box"}, **options)
+    same_options = "--normalise-rewards true --rescale-actions false --steps 512"
+    typed = train(tmp_path, f"--env {environment} --env-arg actions=box", same_options)
     assert record["parameters_digest"] == typed["parameters_digest"]
     assert prl.load_record(tmp_path / "record.json") == typed
 
