@@ -34,10 +34,14 @@ _NAME = re.compile(
     r"""(?<![\w.-])([\w.-]{1,80})(?:=|["']? ?[:=] ?(?=["'])|["']: ?)|(?<![\w.-])(--[\w.-]+)(?: +|["'], *)(?!["']?--)"""
 )
 _VALUE = re.compile(r""""((?:\\.|[^"\\\n])*)"|'([^'\n]*)'|([^\s'"&,;)}\]]+)""")
-_HOST_KEY = re.compile(r"(.*[-_.])?host_?(name)?", re.IGNORECASE)
+_HOST_KEY = re.compile(r"(.*[-_.])?(host_?(name)?|addr(ess)?)", re.IGNORECASE)
 # A URL's user and password, and then its host.
 _URL = re.compile(r"""://(?:([^\s'"@]+)@)?([\w.-]*)""")
-_PATH = re.compile(r"""(?:(?<![^\s=:,'"(\[`])|(?<=file://)|(?<=-[IL]))/[\w.~@+-]+/[^\s:;,'"`)\]]*""")
+# The login and host of scp and rsync.
+_REMOTE = re.compile(r"(?<![\w./:-])[\w.-]+@[\w.-]+(?=:)")
+# What follows the scheme of an HTTP header's credentials.
+_CREDENTIALS = re.compile(r"""(?:(?<=Bearer )|(?<=uthorization: Basic )|(?<=uthorization: Token ))[^\s'"]+""")
+_PATH = re.compile(r"""(?:(?<![^\s=:,'"(\[`])|(?<=file://)|(?<=:///)|(?<=(?<![\w-])-[A-Za-z]))/[\w.~@+-]+/[^\s:;,'"`)\]]*""")
 # A word's first path may contain spaces.
 _LEADING_PATH = re.compile(r"^((?:[+-]*[\w.-]+=)?(?:py:)?)(/[\w.~@+-][^/:;,\n]*/[^:;,'\"\n]*)")
 _SYSTEM_FOLDERS = ("/bin/", "/dev/", "/proc/", "/sys/", "/usr/")
@@ -170,6 +174,8 @@ class Redaction:
 
     def without_secrets(self, text: str) -> str:
         text = _URL.sub(self._url, text)
+        for pattern in (_REMOTE, _CREDENTIALS):
+            text = pattern.sub(lambda found: self._secret(found[0]), text)
         parts = []
         done = 0
         for name in _NAME.finditer(text):

@@ -151,7 +151,8 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
     fmt::print("  throughput  {:.0f} updates/s\n", result->updates_per_second());
     if (configuration.gpu_kernels == GpuKernels::kHost) fmt::print("  kernels     ran on the CPU, and not on a GPU\n");
     contention.print();
-    print_files({options.record, options.save_policy, configuration.checkpoint.file});
+    const bool in_vain = result->interrupted && result->steps == reached_before(configuration).steps;
+    if (!in_vain) print_files({options.record, options.save_policy, configuration.checkpoint.file});
   }
   return result->interrupted ? kExitInterrupted : 0;
 }

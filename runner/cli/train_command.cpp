@@ -240,8 +240,11 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     }
     print_learner_limit(configuration);
     outputs.contention().print();
-    print_files({options.record, options.save_policy, options.save_best_policy, configuration.checkpoint.file,
-                 options.trace, options.tensorboard});
+    // A run that was stopped in its first round has left an earlier run's files alone.
+    if (!result.interrupted || result.counted_rounds() > 0) {
+      print_files({options.record, options.save_policy, options.save_best_policy, configuration.checkpoint.file,
+                   options.trace, options.tensorboard});
+    }
   }
   return result.interrupted ? kExitInterrupted : 0;
 }

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "runner/io/checkpoint_file.hpp"
+#include "runner/io/saved_arguments.hpp"
 
 namespace prl {
 namespace {
@@ -95,7 +96,7 @@ void TrainedSpace::impose_on(EnvironmentOptions& options) const {
 
 std::vector<std::string> TrainedSpace::check(const EnvironmentInfo& environment, const std::string& source) const {
   // Releases up to 0.8.0 let the wrapper normalise, so their networks cannot take raw observations.
-  if (environment.needs_normalised_observations && same_environment(environment_name, std::string(environment.name)) &&
+  if (environment.needs_normalised_observations && is_saved_callable(environment_name, std::string(environment.name)) &&
       observation_parts.find(R"("replaces_wrapper")") == std::string::npos) {
     throw UsageError(
         fmt::format("{} does not hold the statistics of the wrapper that normalises the observations of {}: train "

@@ -182,13 +182,13 @@ def test_members_of_a_vector_environment_are_watched(warned):
 
 
 @pytest.mark.parametrize("seeded", [True, False])
-def test_pytorchs_generator_is_named_once_it_is_drawn_from(seeded, warned):
+def test_pytorchs_generator_is_named_once_it_is_drawn_from_without_a_seed(seeded, warned):
     torch = pytest.importorskip("torch")
     torch.manual_seed(1 if seeded else torch.seed())
     play(Batch([Drawing()]))
     assert not warned()
     play(Batch([Drawing(lambda _: torch.rand(1).item())]))
-    assert set(warned()) == {Kind.TORCH_RANDOM}
+    assert set(warned()) == (set() if seeded else {Kind.TORCH_RANDOM})
 
 
 @BOTH_MODULES

@@ -293,7 +293,7 @@ class Locked(Side):
     def __init__(self):
         super().__init__()
         Path("lock").touch(exist_ok=False)
-        sys.modules["prl.env_host.replay"]._SECONDS_ALONE = 0.1
+        importlib.import_module("prl.env_host.replay")._SECONDS_ALONE = 0.1
 
     def step(self, action):
         if not Path("finished").exists():

@@ -3,6 +3,7 @@
 import numpy as np
 from gymnasium import Env
 from gymnasium.spaces import Box, Discrete
+from gymnasium.wrappers import ClipAction, RecordEpisodeStatistics
 
 
 class Gauge(Env):
@@ -47,4 +48,4 @@ class Dial(Gauge):
 
 
 def clipped_dial():
-    return gymnasium.wrappers.RecordEpisodeStatistics(gymnasium.wrappers.ClipAction(Dial(low=40, high=90)))
+    return RecordEpisodeStatistics(ClipAction(Dial(low=40, high=90)))

@@ -54,7 +54,7 @@ def most_instances_in_a_process(folder):
         ("Gust", "unrepeatable"),
         ("LastRow --algorithm ppo --preset atari", "unrepeatable"),
         ("normalised --env-arg inside=True", "passed"),
-        (f"normalised --env-arg world=process {SHARING}", "disturbed"),
+        ("normalised --env-arg world=process", "disturbed"),
         ("Unserved --env-arg fault=exit", "passed"),  # a profile tries no spare number
         ("SecondNeverSteps", "unchecked"),
     ],
@@ -73,7 +73,7 @@ def test_each_fault_gets_its_verdict_and_one_warning(tmp_path, environment, verd
         ("Numbered --env-arg highest=99 --env-arg waits=True --env-timeout 2", False, True),
         (f"Unserved --env-arg fault=reset --env-arg world=process {SHARING}", True, False),
         ("Unserved --env-arg fault=step", False, False),
-        ("Unserved --env-arg fault=exit", False, True),
+        (f"Unserved --env-arg fault=exit {SHARING}", False, True),
     ],
 )
 def test_a_factory_need_not_serve_the_spare_number(tmp_path, environment, is_disturbed, gives_up):
@@ -101,7 +101,7 @@ def test_without_a_request_the_environment_gets_no_further_call(tmp_path, mode):
     )
     assert calls_in(tmp_path) == {0: "irc", 1: f"ir{2 * episode}c", 2: f"ir{2 * episode}c"}
     evaluated(tmp_path, environment, "--episodes 1")
-    assert calls_in(tmp_path) == {0: "ic", 1: f"ir{episode}c"}
+    assert calls_in(tmp_path) == {3: "ic", 4: f"ir{episode}c"}
 
 
 def test_the_check_closes_its_instances_and_reports_its_seconds(tmp_path):
