@@ -54,12 +54,10 @@ from prl.core_distance import placements
 from prl.modes import FEWEST_LAUNCHES, FORMS, MODE_OPTIONS, MODES, TABULAR, Mode, mode_of, times_as_fast, value_of, worker_counts
 from prl.modes import PLACES as _PLACES
 from prl.modes import with_usual_names
-from prl.modes import Form as Form
 from prl.options import given as given_options
 from prl.own_files import check_own
 from prl.redaction import redacted, rewritten_study
 from prl.statistics import Estimate
-from prl.statistics import paired_ratio as paired_ratio
 
 ROOT = Path(__file__).resolve().parent.parent
 SCHEMA_VERSION = 1
@@ -186,7 +184,7 @@ def _run_study(
         study = load_study(path, outside=True)
     except ValueError as error:
         raise BenchmarkError(str(error).removeprefix(f"{path}: ")) from None
-    execute(Task(load_profile("default"), build, (), folder, Path(), studies=(study,)))
+    execute(Task(load_profile("default"), build, folder, Path(), studies=(study,)))
     records = load_records(folder / "records")
     samples: dict[str, list[Sample]] = {}
     refused = {}
@@ -200,16 +198,6 @@ def _run_study(
     if _SERIAL in refused:
         raise BenchmarkError(f"{_SERIAL}: {refused[_SERIAL]}")
     return samples, refused
-
-
-def launch_all(
-    chosen: Sequence[Mode], program: Path, problem: Sequence[str], passes: int, budget_seconds: float | None = None
-) -> tuple[dict[str, list[Sample]], dict[str, str]]:
-    """Samples by label, and why modes have none. With a budget, the control's are among them.
-
-    Raises BenchmarkError if the serial code can't be run."""
-    with tempfile.TemporaryDirectory() as folder:
-        return _run_study(Path(folder), chosen, describe_build(program), problem, passes, budget_seconds)
 
 
 def judge(chosen: Sequence[Mode], samples: dict[str, list[Sample]]) -> list[Measured]:

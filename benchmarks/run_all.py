@@ -181,13 +181,6 @@ def stored_pictures(samples: Path) -> dict[str, bytes]:
     return pictures
 
 
-def stored_figure(samples: Path) -> bytes:
-    """The first of those pictures. Raises BenchmarkError."""
-    for picture in stored_pictures(samples).values():
-        return picture
-    raise BenchmarkError(_NO_ROUNDS.format(samples))
-
-
 def _write_pictures(pictures: dict[str, bytes], folder: Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     for file, picture in pictures.items():

@@ -15,7 +15,6 @@ from html.parser import HTMLParser
 from pathlib import Path
 
 from experiments.planning.study import Study, load_studies
-from experiments.reference_folder import current_path
 
 ROOT = Path(__file__).resolve().parent.parent
 
@@ -103,7 +102,7 @@ def missing(folder: Path, profile: str = "default") -> list[str]:
 def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="check_report", description=__doc__.splitlines()[0])
     parser.add_argument("--profile", default="default")
-    parser.add_argument("--report", type=current_path, help="folder of the report (default: results/PROFILE)")
+    parser.add_argument("--report", type=Path, help="folder of the report (default: results/PROFILE)")
     options = parser.parse_args(arguments)
     lacks = missing(options.report or ROOT / "results" / options.profile, options.profile)
     for line in lacks:

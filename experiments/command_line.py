@@ -157,7 +157,7 @@ def load_task(options: argparse.Namespace) -> Task:
     if "real_cores" in build.machine:
         folder += f"-as-{build.usable_cores}-cores"
     output = options.output or options.results / folder
-    task = Task(profile, build, (), output, build.program.with_name(optimum.PROGRAM))
+    task = Task(profile, build, output, build.program.with_name(optimum.PROGRAM))
     if options.problem or options.command:
         return _problem_task(task, options, hosts)
     if options.study:

@@ -16,7 +16,6 @@ from typing import Any
 
 from experiments.machine import gpu
 from experiments.costs.calibration import FILE_NAME
-from experiments.reference_folder import current_path
 from experiments.running import settling
 from experiments.running.archive_file import write_archive
 from experiments.running.earlier_plan import calibration_records
@@ -124,7 +123,7 @@ def plan_of_study(plan: dict[str, Any], study: str) -> dict[str, Any]:
 
 def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="experiments.reference", description=(__doc__ or "").splitlines()[0])
-    parser.add_argument("--records", type=current_path, required=True)
+    parser.add_argument("--records", type=Path, required=True)
     parser.add_argument("--output", type=Path, required=True, help="a new or empty folder")
     parser.add_argument("--archives", action="store_true", help="write STUDY.tar.xz for each study, and plan.tar.xz")
     parser.add_argument("--thin", default="", metavar="STUDY,...",

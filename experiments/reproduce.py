@@ -164,7 +164,7 @@ def describe_plan(task: Task, stages: list[Stage], due: set[str], progress: Prog
         if task.build.driver_failed or (task.build.gpus and task.build.cuda_reason):
             warn(f"the rows that learn on the GPU are not run: {task.build.cuda_reason}")
         named = {name.partition(".")[0] for name in task.only}
-        for study in (study for study in task.all_studies if study.name in named):
+        for study in (study for study in task.studies if study.name in named):
             for reason in dict.fromkeys(study.reasons(task.build).values()):
                 print(f"  some rows of {study.name} are left out: {reason}")
     if task.outside and (reasons := task.outside.reasons(task.build)):
@@ -258,7 +258,7 @@ def execute(
         return open_claims(task) if open_claims else {}
 
     write_plan()
-    headline = {study.name for study in task.all_studies if study.headline}
+    headline = {study.name for study in task.studies if study.headline}
 
     def early(stage: Stage) -> Stage:
         runs = [run for run in stage.runs if (most := getattr(run.cell, "headline_replicates", None)) is None or run.replicate <= most]

@@ -27,7 +27,6 @@ from statistics import median
 from typing import Any
 
 from experiments.planning.quick import is_quick
-from experiments.reference_folder import current_path
 from experiments.running.digest_check import DigestCheck, check_digests
 from plots.estimates.estimates import FinalRecords
 from plots.estimates.export import declared_estimates, numbers_of
@@ -278,7 +277,7 @@ def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(
         prog="plots.difference", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("folders", nargs=2, type=current_path, metavar="FOLDER")
+    parser.add_argument("folders", nargs=2, type=Path, metavar="FOLDER")
     parser.add_argument("--strict", action="store_true", help="fail if a verdict or a figure that must repeat differs")
     options = parser.parse_args(arguments)
     folders = options.folders

@@ -13,7 +13,6 @@ from pathlib import Path
 
 from experiments import freeze
 from experiments.planning.quick import ALGORITHMS_STUDY, SEEDS_STUDY
-from experiments.reference_folder import current_path
 from experiments.running.freshness import read_json, write_whole
 from plots.estimates.declared import built_in_studies
 from plots.pages import front_page, manual, quick
@@ -126,7 +125,7 @@ def published_files(reference: Material, amendments: Amendments) -> dict[Path, s
 def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="plots.readme", description=__doc__)
     records = REFERENCE / "records"
-    parser.add_argument("--records", type=current_path, default=records, help="default: the reference run's")
+    parser.add_argument("--records", type=Path, default=records, help="default: the reference run's")
     parser.add_argument("--manual-only", action="store_true", help="write only what comes from benchmarks' samples")
     options = parser.parse_args(arguments)
     try:

@@ -93,8 +93,7 @@ def import_faults(root: pathlib.Path) -> list[str]:
             module = ".".join(path.relative_to((root / folder).parent).with_suffix("").parts).removesuffix(".__init__")
             imports[module] = imports_of(path)
             for line, name in imports[module]:
-                # That module loads what released programs import, from any layer.
-                if name.split(".")[0] in PACKAGES[index + 1 :] and module != "experiments.moved_modules":
+                if name.split(".")[0] in PACKAGES[index + 1 :]:
                     found.append(f"{path.relative_to(root)}:{line}: imports {name}, which builds on {folder}")
     graph = {module: {name if name in imports else name.rpartition(".")[0] for _, name in names} for module, names in imports.items()}
     try:

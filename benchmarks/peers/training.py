@@ -14,7 +14,7 @@ from typing import Any
 from prl.trainers import rounds
 
 STEPS_PER_ROUND = rounds.STEPS_PER_ROUND
-CountedRounds, TrainingClock, seconds_since_start = rounds.CountedRounds, rounds.TrainingClock, rounds.seconds_since_start
+CountedRounds, TrainingClock = rounds.CountedRounds, rounds.TrainingClock
 EVALUATION_EPISODES = 20
 SAC_STEPS = 8192
 SAC_EVALUATION_STEPS = 256

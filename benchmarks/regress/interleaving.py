@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 from typing import Any
@@ -194,26 +194,3 @@ class Turns:
             if name not in START_UP and max(taken[name]) > REPETITIONS * self._min_time_seconds:
                 self._run_once.add(name)
         return taken
-
-
-def run_rounds(sides: Sides, rounds: int, min_time_seconds: float) -> Iterator[dict[str, list[float]]]:
-    """Yields each round's seconds by benchmark: [base, head], or [head] without a base. Raises BenchmarkError."""
-    turns = Turns(sides, min_time_seconds)
-    for _ in range(rounds):
-        taken = turns.take(sides.names)
-        if turns.unpaired:
-            raise BenchmarkError(f"{turns.unpaired[0].name}: {turns.unpaired[0].detail}")
-        yield taken
-
-
-def measure(
-    sides: Sides, rounds: int, min_time_seconds: float, tell: Callable[[int, float], None] = lambda *_: None
-) -> dict[str, list[list[float]]]:
-    """All rounds' seconds by benchmark. `tell` gets the rounds that are done and the seconds that they took."""
-    samples: dict[str, list[list[float]]] = {name: [] for name in sides.names}
-    started = time.monotonic()
-    for index, taken in enumerate(run_rounds(sides, rounds, min_time_seconds), 1):
-        for name, seconds in taken.items():
-            samples[name].append(seconds)
-        tell(index, time.monotonic() - started)
-    return samples

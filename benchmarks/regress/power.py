@@ -101,18 +101,13 @@ def checked_run(
     return batches, load
 
 
-def _threshold(arguments: argparse.Namespace) -> float:
-    """Callers of earlier releases pass none."""
-    return float(getattr(arguments, "threshold", 100 * THRESHOLD)) / 100
-
-
 def planted_runs(arguments: argparse.Namespace) -> list[str]:
     """A line a level."""
     plant = PLANTS[arguments.kernel]
     commit = git("rev-parse", "HEAD")
     programs = [f"benchmarks/{plant.program}"]
     base = build_at("base", FOLDER / "base", commit, programs)
-    setting = MeasureSetting(arguments.rounds, arguments.min_time, _threshold(arguments), len(QUICK_SET), stop_early=True, paired=True)
+    setting = MeasureSetting(arguments.rounds, arguments.min_time, arguments.threshold / 100, len(QUICK_SET), stop_early=True, paired=True)
     table = []
     for percent in arguments.percent:
         head = build_at("planted", FOLDER / "planted", commit, programs, arguments.kernel, percent)
@@ -135,7 +130,7 @@ def equal_runs(arguments: argparse.Namespace) -> list[str]:
     base = build_at("base", FOLDER / "base", commit, None)
     benchmarks = chosen(find_benchmarks(base.programs), None)
     sides = paired(benchmarks, benchmarks).sides
-    setting = MeasureSetting(arguments.rounds, arguments.min_time, _threshold(arguments), paired=True)
+    setting = MeasureSetting(arguments.rounds, arguments.min_time, arguments.threshold / 100, paired=True)
     red = 0
     for run in range(arguments.runs):
         batches, load = checked_run(sides, setting, arguments.output, "equal", commit)

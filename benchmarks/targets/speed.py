@@ -14,7 +14,6 @@ from benchmarks.limits.document import samples_of
 from benchmarks.limits.rates import Rates
 from benchmarks.programs import Benchmark
 from benchmarks.table import short_name, time_text
-from benchmarks.targets.released_speeds import *  # noqa: F403
 from benchmarks.targets.rows import Row, Samples, repeated_row, results_of
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target

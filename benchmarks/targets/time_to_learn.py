@@ -21,7 +21,6 @@ from prl.measuring.estimates import speedup
 from prl.statistics import Estimate
 
 TITLE = "seconds to learn, as a share of the limit"
-ASKED_SECONDS = 0.2  # by the first release, whose programs may import it
 RATE = "limit/multiply_add/threads:1"
 _ENVIRONMENT = "Pendulum-v1"
 _GOAL = GOALS[_ENVIRONMENT].mean_return

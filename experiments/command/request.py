@@ -16,7 +16,7 @@ from experiments.machine.build import Build
 from experiments.planning.cells import REPLICATES
 from experiments.planning.omitted_values import path_from, tagging
 from experiments.problem.design import REPORT_SECONDS
-from experiments.problem.request import check_request, with_request
+from experiments.problem.request import with_request
 from experiments.problem.study_text import Group, Options, study_text, words_of
 from experiments.running.freshness import RecordError, read_json, read_measurement
 from prl.advice.problem import Budget
@@ -109,9 +109,6 @@ class CommandRequest:
         options["budget"] = f"{self.budget_seconds:g}s"
         given = {key: value for key, value in options.items() if value is not None}
         return " ".join(shlex.join(words_of(given)).splitlines())
-
-    def check_same(self, path: Path) -> None:
-        check_request(self.line, path)
 
     def _run_seconds(self, budget: Budget) -> int:
         runs = FEWEST * sum(len(self.worker_counts) if has_workers(command) else 1 for command in self.commands)

@@ -32,7 +32,6 @@ from experiments.planning.profile import Profile, ppo_amounts
 CELL_NAME = "calibration.serial"
 DESIGN_CELL_NAME = "calibration.design"
 FILE_NAME = "calibration.json"
-_SEED = 1
 D4_PARAMETERS = 67_331
 
 
@@ -66,11 +65,6 @@ def target_steps_per_second(documents: Documents) -> float:
 def calibration_amounts(profile: Profile) -> dict[str, Any]:
     """Those with which the serial timing cell is the calibration's run."""
     return ppo_amounts(replace(profile, timing_rounds=profile.calibration_rounds, timing_steps_per_round=profile.cost_steps_per_round))
-
-
-def calibration_arguments(serial: Any, profile: Profile) -> list[str]:
-    """`serial`: the serial timing cell, of the first release's class."""
-    return serial.as_study_cell().arguments(calibration_amounts(profile), _SEED, StepCosts())
 
 
 def step_cost_seconds(round_seconds: float, steps_per_round: int, target: float) -> float:

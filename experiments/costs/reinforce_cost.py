@@ -10,7 +10,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import cache
-from pathlib import Path
 from typing import Any
 
 from experiments.machine.build import Build
@@ -21,11 +20,8 @@ from experiments.planning.runs import Run
 from experiments.planning.profile import Profile
 from experiments.planning.study import Study
 
-FOLDER = Path(__file__).resolve().parents[1]
 TABLE = "D0.reinforce"
 CALIBRATION_CELL = "reinforce.calibration"
-# Of the calibration's run, until it has been made.
-GUESSED_COST_SECONDS = StepCosts().reinforce
 
 
 @cache

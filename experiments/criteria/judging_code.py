@@ -28,7 +28,6 @@ _NOT_JUDGING = (
     "experiments.running.",
     "experiments.machine.",
     "experiments.freeze.",
-    "experiments.moved_modules.",
     # The freeze has the results of the functions that read study files, so a new key in those files changes nothing.
     "experiments.planning.study.load_studies.",
     "experiments.planning.study.study_named.",

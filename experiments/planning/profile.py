@@ -39,15 +39,6 @@ class Profile:
     programs: dict[str, int] = field(default_factory=dict)  # amounts of the documents' own programs
     budget_factor: float = 0.0  # of the groups' budgets for open questions
 
-    def launches_of(self, regime: str) -> int:
-        return self.launches if regime == "as_is" else self.cost_launches
-
-    def steps_per_round(self, regime: str) -> int:
-        return self.timing_steps_per_round if regime == "as_is" else self.cost_steps_per_round
-
-    def rounds(self, regime: str) -> int:
-        return self.timing_rounds if regime == "as_is" else self.cost_rounds
-
     def as_dict(self) -> dict[str, Any]:
         return asdict(self)
 

@@ -134,25 +134,22 @@ def interleave(cells: Iterable[AnyCell], launches: dict[str, int]) -> list[tuple
     return [(cell, index + 1) for index in passes for cell in order_of_pass(forward, index) if index < launches[cell.name]]
 
 
-def plan_document(
-    profile: Profile, build: Build, cells: list[Any], stages: list[Stage], failures: dict[str, str]
-) -> dict[str, Any]:
+def plan_document(profile: Profile, build: Build, stages: list[Stage], failures: dict[str, str]) -> dict[str, Any]:
     """What the report needs to know beside the records: what was to be run, and why a run is missing. Studies add
-    their cells to it; `cells` takes those of the first release's class."""
-    unavailable = {c.name: c.as_study_cell().reason_unavailable(build) for c in cells}
+    their cells to it."""
     return {
         "schema_version": SCHEMA_VERSION,
         "kind": "plan",
         "profile": profile.as_dict(),
         "build": build.build,
         "machine": build.machine,
-        "cells": {c.name: c.as_dict() for c in cells},
+        "cells": {},
         "runs": [
             {"cell": run.cell.name, "replicate": run.replicate, "record": run.record, "kind": run.record_kind}
             | {"command": run.shown(Path(PROGRAM_AS_TYPED), "python")}
             for stage in stages
             for run in stage.runs
         ],
-        "unavailable": {name: reason for name, reason in unavailable.items() if reason},
+        "unavailable": {},
         "failures": failures,
     }

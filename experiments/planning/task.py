@@ -6,7 +6,7 @@ import math
 from collections.abc import Sequence
 from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from experiments.costs import calibration, reinforce_cost
 from experiments.costs.calibration import StepCosts
@@ -20,9 +20,6 @@ from experiments.planning.study import Study, study_named
 from experiments.planning.study_name import respelt
 from experiments.running import optimum
 from experiments.running.freshness import read_run_record
-
-if TYPE_CHECKING:
-    from experiments.released import View
 
 # Selecting a group of an earlier release also selects the group to which some of its configurations have moved.
 _SPLIT_FROM = {"algorithm_seeds.other_seeds": "algorithm_seeds.serial"}
@@ -42,15 +39,12 @@ class Costs:
 
 @dataclass(frozen=True)
 class Task:
-    """The work of one call. `cells`, `tabular` and `reinforce` take the first release's cell classes."""
+    """The work of one call."""
 
     profile: Profile
     build: Build
-    cells: Sequence[View]
     output: Path
     optimum_program: Path
-    tabular: Sequence[View] = ()
-    reinforce: Sequence[View] = ()
     studies: tuple[Study, ...] = ()
     only: tuple[str, ...] = ()  # the studies or STUDY.GROUPs to run; empty for all
     deadline: float = math.inf  # the time.monotonic() after which no run continues
@@ -82,19 +76,11 @@ class Task:
         return self.has("reinforce") or self.uses_cost("reinforce")
 
     @property
-    def all_studies(self) -> list[Study]:
-        given = [views[0].as_study(views) for views in (self.cells, self.tabular, self.reinforce) if views]
-        by_name: dict[str, Study] = {}
-        for study in (*given, *self.studies):
-            by_name.setdefault(study.name, study)
-        return list(by_name.values())
-
-    @property
     def records(self) -> Path:
         return self.output / "records"
 
     def has(self, name: str) -> bool:
-        return any(study.name == name for study in self.all_studies)
+        return any(study.name == name for study in self.studies)
 
     def chosen(self, stage: Stage) -> bool:
         """Whether this call runs the stage. The plan keeps all stages, so the report keeps earlier calls' results."""
@@ -108,7 +94,7 @@ class Task:
     def serving_claims(self, stages: Sequence[Stage]) -> list[Stage]:
         """The stages on which verdicts rest. Unless a group says otherwise, those are all of a study with a claim."""
         claims = load_documents().claims.keys()
-        studies = {study.name: study for study in self.all_studies}
+        studies = {study.name: study for study in self.studies}
         serving = []
         for stage in stages:
             study = studies[stage.study]
@@ -119,7 +105,7 @@ class Task:
 
     def stages(self, costs: Costs) -> list[Stage]:
         both = replace(costs.pendulum, reinforce=costs.reinforce_seconds)
-        return [stage for study in self.all_studies for stage in study.stages(self.profile, self.build, both)]
+        return [stage for study in self.studies for stage in study.stages(self.profile, self.build, both)]
 
     def calibration_run(self) -> Run:
         study = study_named("ppo")
@@ -129,7 +115,7 @@ class Task:
 
     def design_calibration_run(self) -> Run | None:
         """The calibration run of the PPO document's PyTorch design, or None if that is not run with a step cost."""
-        for study in [study_named("ppo")] if self.uses_cost("design") else self.all_studies:
+        for study in [study_named("ppo")] if self.uses_cost("design") else self.studies:
             amounts = study.amounts_of(self.profile)
             for cell in study.cells:
                 if (

@@ -143,10 +143,6 @@ class Request:
         line = " ".join(shlex.join(words_of(options)).splitlines())
         return f"{line}, on {len(self.hosts)} hosts" if len(self.hosts) > 1 else line
 
-    def check_same(self, path: Path) -> None:
-        """Raises ValueError unless the study in `path` was written for this request."""
-        check_request(self.line, path)
-
     def text(self, build: Build, output: Path, budget: Budget, earlier: dict[str, Any] | None = None) -> str:
         """Probes the problem and sizes its study, which extends the `earlier` groups. Raises ValueError."""
         options = self.given

@@ -79,11 +79,6 @@ class Execution:
     def running(self) -> Path:
         return self.records / ".running"
 
-    @property
-    def aside(self) -> Path:
-        """Where earlier releases kept the records of runs that they repeated."""
-        return self.records / "cores_displaced"
-
     def prepare(self) -> None:
         self.running.mkdir(parents=True, exist_ok=True)
         for left_over in self.running.iterdir():

@@ -23,10 +23,6 @@ def _plan_in(output: Path) -> dict[str, Any]:
         return {}
 
 
-def has_results_of(output: Path, study: Study) -> bool:
-    return _plan_in(output).get("only_studies") == [study.name]
-
-
 def name_in(output: Path, path: Path) -> str:
     """The name under which the folder has results of the study in this file, or '' if it has none."""
     stored = _plan_in(output).get("only_studies")

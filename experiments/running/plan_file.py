@@ -34,7 +34,7 @@ def postponed_text(execution: Execution) -> str:
 def _add_expected_digests(document: dict[str, Any], task: Task, stages: list[Stage]) -> None:
     """Adds the expected digests to the plan, so that a stored run is compared with those of its own commit."""
     arguments = {}
-    checked = {tuple(words) for study in task.all_studies for words in checked_runs(study, task.profile, task.build)}
+    checked = {tuple(words) for study in task.studies for words in checked_runs(study, task.profile, task.build)}
     for run in (run for stage in stages for run in stage.runs):
         if task.is_quick or getattr(run.cell, "times_whole_runs", False) or run.arguments in checked:
             arguments[run.record] = run.arguments
@@ -47,12 +47,12 @@ def _add_expected_digests(document: dict[str, Any], task: Task, stages: list[Sta
 
 
 def plan_of(task: Task, stages: list[Stage], execution: Execution, costs: Costs) -> dict[str, Any]:
-    document = plan_document(task.profile, task.build, [], stages, execution.failures)
+    document = plan_document(task.profile, task.build, stages, execution.failures)
     document["optimum"] = "" if task.outside else task.optimum_record().name
     document["reinforce"] = costs.reinforce
     document["calibration"] = read_json(task.records / calibration.FILE_NAME, "calibration") if task.calibrates else {}
-    document["comparisons"] = [asdict(declared) for study in task.all_studies for declared in study.comparisons]
-    for study in task.all_studies:
+    document["comparisons"] = [asdict(declared) for study in task.studies for declared in study.comparisons]
+    for study in task.studies:
         for part, entries in study.plan(task.build).items():
             document[part].update(entries)
     add_stored_steps(document["cells"])

@@ -84,7 +84,7 @@ class _Search:
 
 def _searches(task: Task) -> list[_Search]:
     searches = []
-    for study in task.all_studies:
+    for study in task.studies:
         for stage in filter(task.chosen, study.stages(task.profile, task.build, StepCosts())):
             planned = {run.cell.name for run in stage.runs}
             cells = [cell for cell in study.cells_on(task.build) if cell.name in planned and cell.tuning_seeds]

@@ -5,7 +5,6 @@ from __future__ import annotations
 import argparse
 from pathlib import Path
 
-from experiments.reference_folder import current_path
 from plots.records.archive import records_in
 
 _FORMATS = ("pdf", "latex")
@@ -27,9 +26,9 @@ def _parser(program: str) -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog=program, description=description)
     add = parser.add_argument
     folders_help = "a result folder or packed run; several are compared"
-    add("folders", nargs="*", type=current_path, metavar="FOLDER", help=folders_help)
+    add("folders", nargs="*", type=Path, metavar="FOLDER", help=folders_help)
     add("--profile", default="default", help="the profile whose records are read (default: default)")
-    add("--records", type=current_path, help="folder of records (default: results/PROFILE/records)")
+    add("--records", type=Path, help="folder of records (default: results/PROFILE/records)")
     add("--output", type=Path, help="folder of the report (default: FOLDER, or else results/PROFILE)")
     add("--only", type=_names, default=[], metavar="STUDY,...", help="redraw and print only these studies")
     add("--format", type=_formats, default=[], metavar="pdf,latex", help="also write PDF figures and LaTeX tables")

@@ -242,7 +242,3 @@ def build_page(material: Material, amendments: Amendments, study: Study) -> Stud
         shown = list(map(with_renamed_rows, shown))
         printed = list(map(with_renamed_rows, printed))
     return StudyPage(shown, [*section, *evidence, *amended, *not_run], printed)
-
-
-def study_page(material: Material, amendments: Amendments, study: Study) -> list[Block]:
-    return build_page(material, amendments, study).shown

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
-from functools import cache, cached_property
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -68,10 +68,6 @@ class RecordSet:
         if any(cell not in self.stale and self.study_of(cell) == study for cell in self.runs):
             return self
         return replace(self, plan={**self.plan, "machine": machines[0]})
-
-    @cached_property
-    def any_record(self) -> Record | None:
-        return next((record for runs in self.runs.values() for record in runs.values()), None)
 
 
 def _machine_text(machine: dict[str, Any]) -> str:

@@ -39,12 +39,12 @@ def own_function(study: Study, name: str) -> Any:
     """The function of this name that the study's module defines, or None."""
     module = f"plots.studies.{study.name}"
     if study.path and study.path.parent == EARLIER_FOLDER:
-        module = f"plots.released.studies.{study.name}"
+        module = f"plots.studies.earlier.{study.name}"
     if isinstance(study, StoredStudy):
         return None
     spec = importlib.util.find_spec(module)
-    # A module of which only the released names are left has no file here, and is an alias once it was imported.
-    is_own = spec and spec.has_location and spec.name == module
+    # A folder without __init__.py, such as one that holds only stale bytecode, has no location.
+    is_own = spec and spec.has_location
     return vars(importlib.import_module(module)).get(name) if is_own else None
 
 

@@ -221,10 +221,6 @@ class Rules(Family):
     def seconds_to(self, record: Record, threshold: float) -> float:
         return seconds_to(record, threshold, self.method.in_a_row)
 
-    def why_not_evaluated(self, cell: str) -> Verdict | None:
-        whole = all(evaluated(run) and run.get("final_evaluation") for run in self.seeds(cell))
-        return self.why_not([cell]) or (None if whole else not_run("these records have no evaluations"))
-
     def mean(self, cell: str, quantity: Quantity) -> Estimate:
         return bootstrap([self.values(cell, quantity)], mean)
 

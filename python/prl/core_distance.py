@@ -15,9 +15,7 @@ Of a pair, by the best that was seen of it so far:
 from __future__ import annotations
 
 import json
-import math
 import subprocess
-import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -25,13 +23,8 @@ from typing import Any
 
 PROGRAM = "core_distance"
 PLACEMENTS = ("near", "apart", "on one core", "changing")
-# These two and settle() are for programs that repeat displaced runs. The suite does not.
-MOST_REPEATS = 2
-PATIENCE_SHARE = 0.15
 _APART_FACTOR = 3.5
 _SHARING_FACTOR = 0.7
-_PATIENCE_SECONDS = 2.0
-_LOOK_EVERY_SECONDS = 0.1
 _TIMEOUT_SECONDS = 10.0
 
 
@@ -79,18 +72,6 @@ class CoreDistance:
             return False
         return any(now > _APART_FACTOR * _shortest_trip(pair)
                    for pair, now in zip(self._pairs, seen.round_trip_seconds, strict=True))  # fmt: skip
-
-    def displaced(self, seen: Look) -> bool:
-        return self.sharing(seen) or self.apart(seen)
-
-    def settle(self, most_seconds: float = math.inf) -> Look:
-        """Looks until the cores lie well, for a moment at most."""
-        deadline = time.monotonic() + min(most_seconds, _PATIENCE_SECONDS)
-        seen = self.look()
-        while self.displaced(seen) and time.monotonic() < deadline:
-            time.sleep(_LOOK_EVERY_SECONDS)
-            seen = self.look()
-        return seen
 
     def document(self, before: Look, after: Look, repeats: int) -> dict[str, Any]:
         """What a run's record keeps of the looks before and after it."""

@@ -14,7 +14,6 @@ from prl.core_distance import CoreDistance
 from prl.launcher import OUTPUT, BenchmarkError, run_for_document
 from prl.measuring import control
 from prl.measuring.series import Question, Series, spread
-from prl.measuring.series import order_of_pass as order_of_pass
 from prl.measuring.warm import TURNS_OF_A_LAUNCH, WarmProgram
 
 _TIMEOUT_SECONDS = 900.0
@@ -62,11 +61,6 @@ def control_speeds(samples: dict[str, list[Sample]]) -> list[list[float]]:
 def _with_placement(take: Callable[[], Sample], cores: CoreDistance) -> Sample:
     before, sample = cores.look(), take()
     return {**sample, "cores": cores.document(before, cores.look(), 0)}
-
-
-def launch_with_cores_in_place(row: Row, cores: CoreDistance) -> Sample:
-    """One launch's sample, with the distance between the cores before and after it. Raises BenchmarkError."""
-    return _with_placement(row.launch, cores)
 
 
 def interleaved_passes(

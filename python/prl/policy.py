@@ -20,7 +20,6 @@ from prl.table_rows import TableRows
 if TYPE_CHECKING:
     from prl.torch_policy import TorchPolicy
 
-OBSERVATION_BOUND, SDE_MEAN_BOUND = network.OBSERVATION_BOUND, network.SDE_MEAN_BOUND
 LOG_STD_BOUNDS = (-20.0, 2.0)  # SAC's bounds on the log standard deviation
 EPSILON = 0.01  # DQN's probability of a random action when it samples
 
@@ -135,7 +134,7 @@ class Policy(network.Network):
     def _choose(self, observation: Any, action_mask: Any, rng: np.random.Generator | None) -> Any:
         outputs, hidden = self._heads_and_features(observation)
         if self.squashed and self.header.get("sde"):
-            outputs = np.clip(outputs, -SDE_MEAN_BOUND, SDE_MEAN_BOUND)
+            outputs = np.clip(outputs, -network.SDE_MEAN_BOUND, network.SDE_MEAN_BOUND)
         if action_mask is not None:
             if self.action_counts:
                 action_mask = self._joined(action_mask, outputs.shape)

@@ -19,7 +19,6 @@ from prl.program import checked_program, variables
 from prl.records import Record, load_record, read_json
 from prl.sb3_keywords import ALGORITHMS, KEYWORDS, translated
 
-LONGEST_ARGUMENT = keyword_arguments.LONGEST_ARGUMENT
 _MOST_COPIED_MEGABYTES = 8
 
 

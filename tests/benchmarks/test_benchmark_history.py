@@ -13,7 +13,7 @@ from benchmarks.regress import check
 from benchmarks.regress.batches import Batches, MeasureSetting
 from benchmarks.regress.history import append_line, file_of, read_history
 from benchmarks.regress.history_figure import bases_of, by_commit, history_figure, names_of
-from benchmarks.regress.machine_load import Load
+from prl.machine_load import Load
 
 MACHINE = {"cpu": "AMD EPYC 7B13", "usable_cores": 2, "instruction_set": "AVX2"}
 

@@ -101,7 +101,7 @@ def test_samples_without_rounds_are_refused(tmp_path: Path, content):
     if content:
         (tmp_path / "training_round.json").write_text(content)
     with pytest.raises(BenchmarkError, match=re.escape(str(tmp_path))):
-        run_all.stored_figure(tmp_path)
+        run_all._draw(tmp_path, tmp_path)
 
 
 def test_the_manual_has_the_pictures_of_the_stored_rounds():

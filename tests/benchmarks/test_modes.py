@@ -13,6 +13,7 @@ import pytest
 from benchmarks import modes
 from benchmarks.modes import MODES, Measured, Mode, UsageError
 from experiments.machine.build import BuildError
+from prl.statistics import paired_ratio
 
 # Speed by workers: steps that wait for each other, but for MPI ranks, which there are none of.
 PRL = """#!{python}
@@ -156,7 +157,7 @@ def test_shares_are_of_all_launches() -> None:
     samples = [{"steps_per_second": 1.0, "seconds": {"total": t, "collect": c, "learn": t - c, "move": 0.1}}
                for t, c in ((1.0, 0.5), (3.0, 0.5))]  # fmt: skip
     (mode,) = modes.modes([])
-    measured = Measured(mode, samples, modes.paired_ratio([1.0], [1.0]))
+    measured = Measured(mode, samples, paired_ratio([1.0], [1.0]))
     assert [measured.share(phase) for phase in ("collect", "learn", "move")] == pytest.approx([0.25, 0.75, 0.05])
     assert modes.table([measured], 2).rows[0].cells[-3:] == ("25 %", "75 %", "5.0 %")
 
@@ -169,7 +170,7 @@ def test_a_problem_may_say_how_long_it_runs() -> None:
 def measured(label: str, *speeds: float) -> Measured:
     """Beside a serial code with 100 steps a second."""
     samples = [{"steps_per_second": speed} for speed in speeds]
-    return Measured(Mode(label, "--collect threads"), samples, modes.paired_ratio(speeds, [100.0] * len(speeds)))
+    return Measured(Mode(label, "--collect threads"), samples, paired_ratio(speeds, [100.0] * len(speeds)))
 
 
 def test_launches_that_scatter_more_than_they_differ_tell_nothing_apart() -> None:

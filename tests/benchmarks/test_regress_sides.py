@@ -13,19 +13,20 @@ from types import SimpleNamespace
 import pytest
 
 from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks
-from benchmarks.regress import building, machine_load
+from benchmarks.regress import building
 from benchmarks.regress.__main__ import main, parse_arguments, request_of
 from benchmarks.regress.batches import Batches, MeasureSetting, run_batches
 from benchmarks.regress.building import BuildSetting, Side, build_side
 from benchmarks.regress.check import check_machine, finish
 from benchmarks.regress.interleaving import Sides, launch, seconds_of, sides_in_turn
-from benchmarks.regress.machine_load import Load, parse_stat, speed_note
 from benchmarks.regress.planted import PLANTS, planted_text
 from benchmarks.regress.power import detection_rate
 from benchmarks.regress.record import Check, read_base, write_record
 from benchmarks.regress.report import Outcome, summary
 from benchmarks.regress.revisions import ROOT, check_out, default_base, named_base, named_head
 from benchmarks.regress.selection import against_record, chosen, paired
+from prl import machine_load
+from prl.machine_load import Load, parse_stat, speed_note
 
 NAMES = ("returns/gae/1024", "returns/vtrace/1024")
 

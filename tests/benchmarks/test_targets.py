@@ -26,12 +26,13 @@ from benchmarks.targets import (
     split_gradients,
     wait,
 )
-from prl.interleave import launch_interleaved, launch_with_cores_in_place, order_of_pass
+from prl.interleave import launch_interleaved
 from benchmarks.targets.rows import OUTPUT, Row, Sample, benchmark_row, prl_row, repeated_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
 from experiments.machine.build import Build
 from prl.core_distance import CoreDistance, Look
+from prl.measuring.series import order_of_pass
 from prl.statistics import Estimate
 
 BUILD = Build(Path("prl"), {"commit": "c"}, {"cpu": "x", "usable_cores": 2}, ())
@@ -82,7 +83,8 @@ def test_a_launch_with_displaced_cores_counts_and_says_so(looks: str, apart: boo
     cores = CoreDistance(lambda: next(left))
     cores.look()
     begun: list[dict[str, object]] = []
-    sample = launch_with_cores_in_place(CountedRow("a", [], lambda document: begun.append(document) or {}), cores)
+    row = CountedRow("a", [], lambda document: begun.append(document) or {})
+    (sample,) = launch_interleaved("made up", [row], 1, cores)["a"]
     assert (len(begun), sample["cores"]["apart"]) == (1, apart)
 
 

@@ -2,24 +2,22 @@
 
 from __future__ import annotations
 
-import math
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
 import synthetic
 
 from experiments.machine.build import Build
-from experiments.costs.calibration import calibrate, step_cost_seconds, step_costs
+from experiments.costs.calibration import StepCosts, calibrate, step_cost_seconds, step_costs
 from experiments.criteria.definitions import REGIMES, load_experiments
 from experiments.criteria.documents import load_documents
-from experiments.plan import Planner, estimate_seconds, interleave, launches_of, plan_document
 from experiments.planning.profile import load_profile, profile_names
-from experiments.released.cell import Cell, load_cells, run_arguments
+from experiments.planning.runs import interleave
 from experiments.planning.study import study_named
 
 BUILD = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())
-CELLS = {cell.name: cell for cell in load_cells()}
+STUDY = study_named("ppo")
+CELLS = {cell.name: cell for cell in STUDY.cells if not cell.program}
 
 
 def test_launch_rounds_run_forth_and_back() -> None:
@@ -30,24 +28,16 @@ def test_launch_rounds_run_forth_and_back() -> None:
 
 def test_rows_without_verdict_run_once_where_they_take_long() -> None:
     profile = load_profile("default")
-    assert launches_of(CELLS["busy.mpi-4"], profile, 2) == 1
-    assert launches_of(CELLS["busy.mpi-4"], profile, 4) == profile.cost_launches
-    assert launches_of(CELLS["wait.mpi-16"], profile, 2) == profile.cost_launches
-    assert launches_of(CELLS["as_is.mpi-16"], profile, 2) == 1
-    assert launches_of(CELLS["as_is.mpi-16"], profile, 16) == profile.launches
-    assert launches_of(CELLS["as_is.mpi-16-split"], profile, 2) == 1
-    assert launches_of(CELLS["busy.mpi-4-split"], profile, 2) == 0
-    assert launches_of(CELLS["busy.mpi-4-split"], profile, 4) == profile.cost_launches
-    assert launches_of(CELLS["wait.mpi-2-split"], profile, 2) == profile.cost_launches
-    assert launches_of(replace(CELLS["wait.serial"], cost_launches_at_most=2), profile, 2) == 2
-
-
-def test_workers_share_the_cost_of_steps_where_they_wait_or_have_cores() -> None:
-    profile = load_profile("default")
-    for name, at_once in (("wait.mpi-4", 4), ("busy.mpi-4", 2), ("as_is.mpi-4", math.inf)):
-        charged = profile.cost_rounds * (profile.short_cost_steps if "busy" in name else profile.cost_steps_per_round) * 0.004
-        with_cost, without = (estimate_seconds(CELLS[name], profile, cost, 2) for cost in (0.004, 0.0))
-        assert with_cost - without == pytest.approx(charged / at_once), name
+    amounts = STUDY.amounts_of(profile)
+    assert CELLS["busy.mpi-4"].count(amounts, 2) == 1
+    assert CELLS["busy.mpi-4"].count(amounts, 4) == profile.cost_launches
+    assert CELLS["wait.mpi-16"].count(amounts, 2) == profile.cost_launches
+    assert CELLS["as_is.mpi-16"].count(amounts, 2) == 1
+    assert CELLS["as_is.mpi-16"].count(amounts, 16) == profile.launches
+    assert CELLS["as_is.mpi-16-split"].count(amounts, 2) == 1
+    assert CELLS["busy.mpi-4-split"].count(amounts, 2) == 0
+    assert CELLS["busy.mpi-4-split"].count(amounts, 4) == profile.cost_launches
+    assert CELLS["wait.mpi-2-split"].count(amounts, 2) == profile.cost_launches
 
 
 def test_workers_that_wait_are_not_oversubscribed_unless_they_learn() -> None:
@@ -59,23 +49,25 @@ def test_workers_that_wait_are_not_oversubscribed_unless_they_learn() -> None:
 
 @pytest.mark.parametrize("name", profile_names())
 def test_every_run_of_a_profile_has_a_record_of_its_own(name: str) -> None:
-    stages = Planner(load_profile(name), BUILD, load_cells(), 0.004).stages()
+    stages = STUDY.stages(load_profile(name), BUILD, StepCosts(0.004))
     records = [run.record for stage in stages for run in stage.runs]
     assert len(records) == len(set(records))
     assert {stage.slots for stage in stages if "speed" in stage.title} == {1}
 
 
 def test_rows_share_the_setting_that_gives_them_equal_bits() -> None:
-    profile = load_profile("default")
-    lines = [run_arguments(c, profile, 1, 0.004) for c in CELLS.values() if c.kind == "timing" and c.environments == 16]
+    amounts = STUDY.amounts_of(load_profile("default"))
+    cells = [cell for cell in CELLS.values() if cell.kind == "timing" and cell.option("envs") == "16"]
+    lines = [cell.arguments(amounts, 1, StepCosts(0.004)) for cell in cells]
     for option in ("--envs", "--learner-threads", "--preset", "--seed", "--warmup-rounds"):
         assert len({line[line.index(option) + 1] for line in lines}) == 1, option
 
 
 def test_step_cost_is_written_in_whole_microseconds() -> None:
-    arguments = run_arguments(CELLS["wait.mpi-4"], load_profile("default"), 1, 0.004031)
+    amounts = STUDY.amounts_of(load_profile("default"))
+    arguments = CELLS["wait.mpi-4"].arguments(amounts, 1, StepCosts(0.004031))
     assert arguments[arguments.index("--step-cost") + 1] == "wait:4031us"
-    arguments = run_arguments(CELLS["as_is.mpi-4"], load_profile("default"), 1, 0.004031)
+    arguments = CELLS["as_is.mpi-4"].arguments(amounts, 1, StepCosts(0.004031))
     assert arguments[arguments.index("--step-cost") + 1] == "none"
 
 
@@ -126,11 +118,10 @@ def test_cells_that_the_runner_refuses_are_left_out_with_its_reason() -> None:
         {"collect": "mpi", "inference": "workers", "agreement": "none", "available": False, "reason": "built without MPI"}
     ]
     build = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, tuple(matrix))
-    profile, cells = load_profile("smoke"), load_cells()
-    stages = Planner(profile, build, cells, 0.004).stages()
+    stages = STUDY.stages(load_profile("smoke"), build, StepCosts(0.004))
     planned = {run.cell.name for stage in stages for run in stage.runs}
     assert "wait.mpi-4" not in planned and "wait.mpi-4-central" in planned and "wait.processes-4" in planned
-    unavailable = plan_document(profile, build, cells, stages, {})["unavailable"]
+    unavailable = STUDY.plan(build)["unavailable"]
     assert unavailable["wait.mpi-4"] == "built without MPI"
     assert unavailable["busy.mpi-4-split"] == "4 workers that burn CPU time and learn on 2 cores"
 
@@ -141,6 +132,5 @@ def test_unknown_profile_lists_the_known_ones() -> None:
 
 
 def test_timing_cells_exist_in_their_regimes_alone() -> None:
-    assert all(isinstance(cell, Cell) for cell in CELLS.values())
     assert "wait.threads-16" in CELLS and "busy.threads-16" not in CELLS
-    assert {cell.regime for cell in CELLS.values() if cell.kind == "timing"} == set(REGIMES)
+    assert {cell.group for cell in CELLS.values() if cell.kind == "timing"} == set(REGIMES)

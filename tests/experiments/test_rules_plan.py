@@ -13,10 +13,10 @@ from experiments.costs.calibration import StepCosts
 from experiments.criteria.definitions import load_experiments
 from experiments.planning.runs import Stage
 from experiments.planning.profile import load_profile
-from experiments.released.rules import load_rules
+from experiments.planning.study import study_named
 from experiments.planning.study import StudyCell
 
-DEFAULT = load_rules(load_profile("default"))
+DEFAULT = study_named("rules")
 CELLS = DEFAULT.cells
 BUILD = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())
 
@@ -27,7 +27,7 @@ def cell_named(name: str) -> StudyCell:
 
 def stages_of(name: str) -> list[Stage]:
     profile = load_profile(name)
-    return load_rules(profile).stages(profile, BUILD, StepCosts())
+    return study_named("rules").stages(profile, BUILD, StepCosts())
 
 
 @pytest.mark.parametrize("name", ["smoke", "default", "full"])

@@ -20,9 +20,10 @@ from experiments.running.execution import Execution
 from experiments.planning.profile import load_profile, profile_names
 from experiments.planning.quick import studies_of_profile
 from experiments.planning.study import Study, StudyCell, load_studies, load_study
+from plots.pages.section import section_blocks
 from plots.records import RecordSet
 from plots.render.blocks import Block, Paragraph
-from plots.studies import section_of
+from plots.studies import claims_of
 
 EXAMPLE = """
 title = "An example"
@@ -181,9 +182,7 @@ STUDIES = load_studies()
 
 
 @pytest.mark.parametrize("own", STUDIES, ids=lambda own: own.name)
-def test_every_study_has_a_section_and_runs_in_every_profile(own: Study) -> None:
-    section = section_of(own)
-    assert callable(section.blocks) and callable(section.judge)
+def test_every_study_runs_in_every_profile(own: Study) -> None:
     assert set(own.amounts) >= {"smoke", "default", "full"}
     for profile in profile_names():
         planned = [other for other in studies_of_profile(STUDIES, profile, 2) if other.name == own.name]
@@ -201,6 +200,6 @@ def test_a_study_without_records_says_so(own: Study) -> None:
     plan = {**own.plan(Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())), "machine": synthetic.MACHINE}
     missing = {cell.name: "no record yet" for cell in own.cells}
     nothing = RecordSet(plan=plan, calibration={}, runs={}, missing=missing, optimum=None)
-    section_of(own).blocks(own, load_documents(), nothing, stated)
-    for claim in section_of(own).judge(own, load_documents(), nothing):
+    section_blocks(own, load_documents(), nothing, stated)
+    for claim in claims_of(own, load_documents(), nothing):
         assert claim.verdict.kind.value == "not run", claim.id

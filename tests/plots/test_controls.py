@@ -9,7 +9,8 @@ import pytest
 
 from experiments.planning.study import study_named
 from plots.records import RecordSet
-from plots.verdicts.controls import GAIN, LOSS, NO_GAIN, control_blocks
+from plots.render.blocks import Table
+from plots.verdicts.controls import GAIN, LOSS, NO_GAIN, control_table
 from plots.verdicts.rules import Rules
 
 ROWS = [{"cell": "meetings-every-8", "label": "rarely"}]
@@ -28,10 +29,10 @@ def training(workers: int, rounds_to_target: float) -> dict[str, Any]:
     }
 
 
-def blocks_of(runs: dict[str, dict[str, Any]]) -> list[Any]:
+def table_of(runs: dict[str, dict[str, Any]]) -> Table:
     seeds = {f"communication.meetings-{cell}": dict.fromkeys(range(1, 9), run) for cell, run in runs.items()}
     rules = Rules(RecordSet({"cells": {}}, {}, seeds, {}, None), "communication")
-    return control_blocks(rules, "communication.synchronisation_gain", ROWS, "one worker")
+    return control_table(rules, "communication.synchronisation_gain", ROWS, "one worker")
 
 
 @pytest.mark.parametrize(
@@ -39,17 +40,15 @@ def blocks_of(runs: dict[str, dict[str, Any]]) -> list[Any]:
     [(5, 10, 2, GAIN), (10, 10, 1, NO_GAIN), (math.inf, 10, 0.5, LOSS), (math.inf, math.inf, 1, NO_GAIN)],
 )
 def test_the_gain_is_in_steps_of_each_worker(together: float, alone: float, gain: float, outcome: str) -> None:
-    table, finding, _ = blocks_of({"every-8": training(2, together), "alone": training(1, alone)})
+    table = table_of({"every-8": training(2, together), "alone": training(1, alone)})
     assert float(table.rows[0].cells[3]) == gain
     assert table.rows[0].cells[-1] == outcome
     assert table.rows[0].cells[0] == "rarely"
-    assert "rarely" in finding.text
     assert "one worker" in table.title
 
 
 def test_nothing_is_found_without_the_control() -> None:
-    table, finding = blocks_of({"every-8": training(2, 5)})
-    assert "rarely" not in finding.text
+    table = table_of({"every-8": training(2, 5)})
     assert not table.rows[0].measured
     assert table.rows[0].cells[-1] not in (GAIN, LOSS, NO_GAIN)
 

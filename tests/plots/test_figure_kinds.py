@@ -8,7 +8,6 @@ from matplotlib.text import Text
 
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import study_named
-from plots.figures.canvas import open_canvas
 from plots.figures.curves import Line, Panel, line_through, lines_figure
 from plots.figures.drawing import BLUE, MODE_COLOURS
 from plots.figures.interval_figure import interval_figure
@@ -72,15 +71,6 @@ def test_schedules_and_three_ways_say_in_the_drawing_what_is_emulated_and_whethe
     three_ways.special_blocks(study_named("three_ways"), None, records)
     texts = [" ".join(text.get_text() for text in drawing.findobj(Text)) for drawing in drawings]
     assert texts and all("emulated" in text and "intervals" in text for text in texts)
-
-
-def test_the_released_labels_of_line_ends_keep_their_order_and_their_distance():
-    from plots.drawing import label_ends
-
-    with open_canvas("ends", (4, 3)) as canvas:
-        label_ends(canvas.panels[0], [(1, 0.51, "upper", BLUE), (1, 0.5, "lower", BLUE)], 0.1)
-        heights = {text.get_text(): text.get_position()[1] for text in canvas.panels[0].texts}
-    assert heights == pytest.approx({"lower": 0.5, "upper": 0.6})
 
 
 def test_both_formats_have_a_figures_caption(drawings, reference_records):

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 from program import ROOT
 
-from plots.pages import grid_answer, grid_summary
+from plots.pages import grid_summary
 from plots.pages.grid import grid_of, unlike_rounds
 from plots.pages.grid_speeds import speed_blocks
 from plots.pages.quick import REFERENCE
@@ -90,8 +90,3 @@ def test_a_page_among_the_results_links_to_the_stopwatch(folder, in_markdown, in
 
 def test_a_page_elsewhere_has_no_dead_link(tmp_path):
     assert "](" not in render_markdown(with_stopwatch_link([STOPWATCH], tmp_path))
-
-
-def test_the_released_figure_and_table_of_predictions_are_still_made(records):
-    figure, table = grid_answer.target_blocks(records)
-    assert figure.svg and table.rows

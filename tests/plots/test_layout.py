@@ -5,11 +5,10 @@ import re
 
 from program import ROOT
 
-from experiments.moved_modules import has_source
 from experiments.planning.study import FOLDER
 
 PLOTS = ROOT / "plots"
-LIVING = sorted(path for path in PLOTS.rglob("*.py") if not path.is_relative_to(PLOTS / "released"))
+SOURCES = sorted(PLOTS.rglob("*.py"))
 STUDIES = {path.stem for path in FOLDER.glob("*.toml")}
 # These are also fields of a record or a plan, or values of their options.
 ORDINARY_WORDS = {"workers", "hosts", "communication", "gpu", "gossip", "tabular"}
@@ -43,21 +42,9 @@ def test_only_the_commands_are_loose():
     assert loose and [path.name for path in loose if '__name__ == "__main__"' not in path.read_text()] == []
 
 
-def test_living_code_imports_no_released_or_moved_module():
-    found = []
-    for path in LIVING:
-        for module, name in imports_of(path):
-            if module.partition(".")[0] not in ("plots", "experiments"):
-                continue
-            is_moved = not has_source(module) or (module == "plots" and not has_source(f"plots.{name}"))
-            if is_moved or f"{module}.{name}".startswith("plots.released"):
-                found.append(f"{path.relative_to(ROOT)}: {module}")
-    assert found == []
-
-
 def test_generic_code_names_no_study():
     found = []
-    for path in filter(is_generic, LIVING):
+    for path in filter(is_generic, SOURCES):
         docstrings = {
             node.value.value for node in nodes_of(path) if isinstance(node, ast.Expr) and hasattr(node.value, "value")
         }

@@ -9,7 +9,6 @@ from program import ROOT
 
 from plots import difference
 from plots.pages.stale import stale_blocks
-from plots.readme import with_tables
 from plots.records import load_records
 from plots.render.formats import number
 from plots.report import write_report
@@ -60,7 +59,7 @@ def test_exactly_the_estimates_that_name_it_move(reports):
             assert new[name]["value"] == pytest.approx(old[name]["value"] / FACTOR)
 
 
-def test_pages_tables_verdicts_and_the_readme_show_the_moved_estimates_and_other_pages_stay(reports):
+def test_pages_tables_and_verdicts_show_the_moved_estimates_and_other_pages_stay(reports):
     before, after, winner, deciding = reports
     rows = estimates_in(after)
     speedup = rows[f"workers.speedup:{winner.removeprefix('workers.')}/native-serial"]
@@ -68,8 +67,7 @@ def test_pages_tables_verdicts_and_the_readme_show_the_moved_estimates_and_other
         assert number(speedup["value"]) in (after / name).read_text()
     best = next(row for name, row in rows.items() if name.endswith(":fastest"))
     successor = rows[f"{best['comparison']}:{best['subject'].removeprefix('workers.')}/native-serial"]
-    for text in ((after / "findings.md").read_text(), with_tables("<!-- text: answers -->\n<!-- end -->", after)):
-        assert f"{number(successor['value'])} [{successor['low']:.2f}," in text
+    assert f"{number(successor['value'])} [{successor['low']:.2f}," in (after / "findings.md").read_text()
 
     claims = [json.loads((folder / "verdicts.json").read_text())["claims"] for folder in (before, after)]
     (claim,) = [new for old, new in zip(*claims, strict=True) if old != new]

@@ -11,7 +11,7 @@ from experiments.planning.study import load_studies
 from plots.estimates.measured import Measured
 from plots.pages.amendments import amendments_page
 from plots.pages.not_run import not_run_blocks
-from plots.pages.outline import PLACE, Outline, findings, outlines
+from plots.pages.outline import PLACE, Outline, findings
 from plots.pages.study import build_page
 from plots.pages.verdict_table import deciding_evidence, reason_cell, with_reason_column
 from plots.render.blocks import FilesOnly, Row, Table, all_blocks
@@ -61,14 +61,14 @@ def test_a_finding_needs_a_sound_estimate():
 
 
 def test_findings_name_estimates_that_their_study_declares():
-    studies = {study.name: study for study in load_studies()}
-    for name, outline in outlines().items():
-        cells = [cell.name for cell in studies[name].cells]
+    studies = {study.name: study for study in load_studies() if study.outline}
+    for name, study in studies.items():
+        cells = [cell.name for cell in study.cells]
         declared = set()
-        for entry in studies[name].comparisons:
+        for entry in study.comparisons:
             for row in entry.rows(cells):
                 declared.add(f"{entry.id}:{'/'.join(filter(None, row))}".replace(f"{name}.", ""))
-        assert {place["id"] for place in PLACE.finditer(" ".join(outline.findings))} <= declared
+        assert {place["id"] for place in PLACE.finditer(" ".join(study.outline.findings))} <= declared
 
 
 def test_a_verdict_stands_beside_evidence_that_gives_it():

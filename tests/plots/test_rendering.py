@@ -9,7 +9,8 @@ import pytest
 from markdown_it import MarkdownIt
 
 from plots.render.blocks import Bullets, Listing, Paragraph, Row, Table, figures_table
-from plots.render.data import render_csv
+from plots.render.data import table_csv
+from plots.render.formats import number
 from plots.render.html import render_html
 from plots.render.markdown import render_markdown
 from plots.render.terminal import WIDTH, render_table
@@ -58,13 +59,9 @@ def test_a_studys_own_markup_is_kept():
 
 
 def test_csv_has_numbers_and_no_formulas():
-    rows = (Row(("=1+1", "-1,234.5", "[1,000, > 2,000]")), Row((literal('a,"b"\n**c**'), "4 %", "[3, 5] %")))
-    text = render_csv(Table("t", "t", ("name", "steps", "95 % interval"), rows))
-    assert list(csv.reader(io.StringIO(text))) == [
-        ["name", "steps", "steps low", "steps high"],
-        ["'=1+1", "-1234.5", "1000", "> 2000"],
-        ['a,"b" **c**', "4 %", "3 %", "5 %"],
-    ]
+    rows = (Row(("=1+1", number(-1234.0))), Row((literal('a,"b"\n**c**'), "4 %")))
+    text = table_csv(Table("t", "t", ("name", "steps"), rows))
+    assert list(csv.reader(io.StringIO(text))) == [["name", "steps"], ["'=1+1", "-1234"], ['a,"b" **c**', "4 %"]]
 
 
 @pytest.mark.parametrize("figures", [1, 7, 8, 20])

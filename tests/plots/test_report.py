@@ -22,8 +22,6 @@ from experiments.check_report import main as check_report
 from experiments.check_report import missing
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
-from experiments.planning.profile import load_profile
-from experiments.released.rules import load_rules
 from experiments.planning.study import FOLDER, study_named
 from plots.records import RecordSet, load_records
 from plots.report import gather, write_report
@@ -32,7 +30,7 @@ from plots.studies.ppo.bits import agreements
 from plots.studies.ppo.claims import judge_claims
 from plots.studies.ppo.communication_tables import judged_table
 from plots.studies.ppo.speed_tables import speed_rows
-from plots.verdicts.summary import distinct_figures, summary_table
+from plots.verdicts.summary import summary_table
 from plots.verdicts import OVERSUBSCRIBED, Kind
 
 
@@ -40,7 +38,7 @@ from plots.verdicts import OVERSUBSCRIBED, Kind
 def results(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Records of the model machine, four launches each."""
     output = tmp_path_factory.mktemp("results")
-    execute_at_once(small_task(output, REPORT_CELLS, [load_rules(load_profile("smoke"))], launches=4, learning_seeds=4))
+    execute_at_once(small_task(output, REPORT_CELLS, [study_named("rules")], launches=4, learning_seeds=4))
     return output
 
 
@@ -225,7 +223,8 @@ def test_a_figure_that_is_measured_in_several_ways_or_stands_in_two_tables_is_on
         if row.get("speedup", 1) != 1
     }
     # Steps and return of three rows, milliseconds and shares of two rows and their sum, two returns and the minutes.
-    assert distinct_figures(summary) == len(speedups) + 6 + 6 + 3
+    figures = {(str(row.cells[1]).partition(",")[0], row.cells[2]) for row in summary.rows}
+    assert len(figures) == len(speedups) + 6 + 6 + 3
     assert len({row.cells[1] for row in summary.rows}) == len(summary.rows)
 
 

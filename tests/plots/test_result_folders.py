@@ -12,7 +12,6 @@ from dataclasses import replace
 import pytest
 from history import skip_without_commit
 from matplotlib.figure import Figure
-from plots.time_to_target import updates
 from program import ROOT
 from released_columns import changed_headers
 from traced_intervals import formatted_intervals, untraced
@@ -27,20 +26,21 @@ from plots.pages.claim_sentences import FINDINGS, INSTEAD, measurement_sentence
 from plots.pages.front_page import timed_table
 from plots.pages.grid import grid_of
 from plots.pages.grid_answer import _rankings
-from plots.pages.headline import THREE_TABLES, answered_tables, headline_tables
+from plots.pages.headline import THREE_TABLES, answered_tables
 from plots.pages.outline import filled
 from plots.pages.overview import stored_study_blocks
 from plots.pages.recommendation import recommendation
 from plots.pages.stopwatch import timed_trainings
-from plots.pages.study import study_page
+from plots.pages.study import build_page
 from plots.pages.unequal_cores import unequal_cores_note
 from plots.pages.verdict_table import reason_cell
-from plots.readme import README, REFERENCE, published_files, with_tables
+from plots.readme import README, REFERENCE, published_files
 from plots.render.formats import NOTHING, inline_cell
 from plots.render.markdown import render_markdown
 from plots.render.text import plain
 from plots.report import terminal_text, write_report
 from plots.studies import claims_of
+from plots.studies.ppo import report_tables
 from plots.studies.workers import precision
 from plots.verdicts import Kind, not_run
 from plots.verdicts.amendments import amendments_of
@@ -93,7 +93,8 @@ def test_records_of_the_second_release_get_the_corrected_verdicts():
 
 def test_the_tables_of_an_earlier_release_have_what_it_measured_and_no_more():
     material = gather(ROOT / "tests/released/1ba96ee3/records")
-    speedup = headline_tables(material)[0]
+    answered = report_tables.speeds(material.experiments, material.documents, material.records, name="speed")
+    speedup = answered.table.without("reason")
     assert not any("design" in column or "Ray" in column for column in speedup.columns[:-1])
     assert all(row.cells[-1].kind.value != "not run" for row in speedup.rows)
 
@@ -107,13 +108,6 @@ def test_the_readme_its_figure_and_the_manual_show_the_stored_results(reference,
     files = published_files(reference, amendments)
     assert README in files and any(path.suffix == ".svg" for path in files)
     assert [path.name for path, text in files.items() if path.read_text() != text] == [], "run python -m plots.readme"
-
-
-def test_the_readme_has_the_tables_of_the_reference(reference, monkeypatch):
-    monkeypatch.setattr("plots.readme.gather", lambda _: reference)
-    readme = README.read_text()
-    stale = re.sub(r"\| [\d.,]+ \|", "| 0 |", readme)
-    assert stale != readme and with_tables(stale, REFERENCE / "records") == readme
 
 
 def test_the_table_of_sleeping_steps_also_gives_the_speedup_with_real_ones(reference):
@@ -233,7 +227,7 @@ def test_every_measurement_that_can_decide_a_claim_has_a_sentence(reference):
 def test_no_verdict_needs_the_runs_of_the_last_part(reference):
     records = reference.records
     stages = [Stage(cell, 1, (), records.study_of(cell), records.cell(cell)["group"]) for cell in records.runs]
-    task = Task(None, None, (), None, None, studies=reference.studies)
+    task = Task(None, None, None, None, studies=reference.studies)
     runs = {stage.title: records.runs[stage.title] for stage in task.serving_claims(stages)}
     later = dict.fromkeys(records.runs.keys() - runs.keys(), "no record yet")
     early = replace(records, runs=runs, missing=records.missing | later)
@@ -310,7 +304,9 @@ def test_schedules_are_compared_at_equal_numbers_of_updates(reference):
     pairs.append(("rules", a3c))
     sets = [(study, [pair["synchronous"], pair["asynchronous"]]) for study, pair in pairs]
     for study, cells in [*sets, ("three_ways", [way["cell"] for way in parameters["D3.c1"]["ways"]])]:
-        counts = [Rules(reference.records, study).estimate(cell, updates).value for cell in cells]
+        counts = [
+            Rules(reference.records, study).estimate(cell, lambda run: run["counts"]["updates"]).value for cell in cells
+        ]
         assert max(counts) == min(counts), cells
 
 
@@ -407,7 +403,7 @@ def test_every_page_warns_of_assumed_and_of_unequal_cores(tmp_path, monkeypatch,
 def test_a_page_names_a_profile_that_runs_its_study(reference):
     for name, profile in (("zoo", "full"), ("atari", "default")):
         (study,) = [study for study in reference.studies if study.name == name]
-        assert f"PROFILE={profile} ONLY={name}" in render_markdown(study_page(reference, {}, study))
+        assert f"PROFILE={profile} ONLY={name}" in render_markdown(build_page(reference, {}, study).shown)
 
 
 def test_a_claim_that_is_refuted_in_only_one_case_names_the_undecided_one():

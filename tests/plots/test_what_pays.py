@@ -8,7 +8,6 @@ from typing import Any
 import synthetic
 
 from experiments.criteria.definitions import FOLDER
-from experiments.released.cell import load_cells
 from experiments.planning.study import load_studies
 from plots.estimates.estimates import Estimates
 from plots.records import RecordSet
@@ -28,7 +27,7 @@ def records_of(speeds: dict[str, float], oversubscribed: str = "", launches: int
 
 
 def test_every_cell_that_is_named_exists() -> None:
-    known = {cell.name for cell in load_cells()} | {cell.name for study in load_studies() for cell in study.cells}
+    known = {cell.name for study in load_studies() for cell in study.cells}
     named = {cell for one in STATED for way in one["ways"] for cell in (way["cell"], way.get("base", one.get("base")))}
     named |= {f"schedules.{cell}" for one in STATED for way in one["ways"] for cell in way.get("learning", [])[:2]}
     assert {name.format(workers=2) for name in named} <= {name.format(workers=2) for name in known}

@@ -28,11 +28,6 @@ def looks(*seen: Look) -> Callable[[], Look]:
     return lambda: next(left)
 
 
-@pytest.fixture(autouse=True)
-def no_patience(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(core_distance, "_PATIENCE_SECONDS", 0.0)
-
-
 def test_a_pair_is_apart_by_its_own_shortest_trip() -> None:
     trips = (100e-9, 300e-9), (120e-9, 320e-9), (100e-9, 900e-9), (340e-9, 300e-9), (360e-9, 300e-9)
     cores = CoreDistance(looks(*(Look(pairs, (1.0, 1.0)) for pairs in trips)))
@@ -48,32 +43,17 @@ def test_two_cores_are_one_by_their_own_best_speed() -> None:
 def test_cores_that_are_one_have_no_shortest_trip() -> None:
     cores = CoreDistance(looks(ONE, NEAR, NEAR))
     cores.look()
-    assert not cores.displaced(cores.look()) and not cores.displaced(cores.look())
+    assert not cores.apart(cores.look()) and not cores.apart(cores.look())
 
 
 def test_one_wrong_trip_does_not_displace_all_others() -> None:
     cores = CoreDistance(looks(*[NEAR] * 9, Look((20e-9,), (1.0,)), NEAR))
-    assert [cores.displaced(cores.look()) for _ in range(11)] == [False] * 11
+    assert [cores.apart(cores.look()) for _ in range(11)] == [False] * 11
 
 
 def test_nothing_is_apart_where_it_cannot_be_measured(tmp_path: Path) -> None:
     cores = CoreDistance(lambda: core_distance.measure(tmp_path / "missing"))
-    assert cores.settle(1.0) == Look() and not cores.displaced(Look())
-
-
-def test_it_waits_for_the_cores_to_come_back(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(core_distance, "_PATIENCE_SECONDS", 60.0)
-    monkeypatch.setattr(core_distance, "_LOOK_EVERY_SECONDS", 0.0)
-    cores = CoreDistance(looks(NEAR, APART, APART, NEAR, APART))
-    cores.look()
-    assert cores.settle(60.0) == NEAR
-
-
-def test_it_does_not_wait_where_patience_has_run_out(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(core_distance, "_PATIENCE_SECONDS", 60.0)
-    cores = CoreDistance(looks(NEAR, APART, NEAR))
-    cores.look()
-    assert cores.settle(0.0) == APART
+    assert cores.look() == Look() and not cores.apart(Look()) and not cores.sharing(Look())
 
 
 def execute_one(tmp_path: Path, *seen: Look, cell: str = "as_is.serial", title: str = "speed, native cost") -> tuple[Execution, Run]:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
+from functools import cache
 from pathlib import Path
 from typing import Any
 from unittest import mock
@@ -13,10 +15,8 @@ from experiments.running import optimum
 from experiments.machine.build import describe_build
 from experiments.criteria.definitions import REGIMES
 from experiments.planning.profile import Profile, load_profile
-from experiments.reinforce import load_reinforce_cells
-from experiments.released.cell import load_cells
 from experiments.reproduce import Task, execute
-from experiments.planning.study import Study
+from experiments.planning.study import Study, study_named
 
 FAKE_RUNNER = Path(__file__).resolve().parent / "fake_prl.py"
 # What the claims and one row of each table need.
@@ -27,6 +27,7 @@ REPORT_CELLS = tuple(
 ) + ("bits.", "learning.", "reinforce.")
 # Enough to see what is run and what is not.
 FEW_CELLS = ("as_is.serial", "busy.serial", "wait.serial", "wait.mpi-2", "wait.mpi-4", "bits.serial", "learning.d4-n4")
+built_in_study = cache(study_named)
 
 
 def small_profile(**changes: object) -> Profile:
@@ -43,10 +44,12 @@ def small_task(output: Path, cells: Sequence[str], studies: Sequence[Study] = ()
     def wanted(name: str) -> bool:
         return name in cells or any(name.startswith(beginning) for beginning in cells if beginning.endswith("."))
 
-    chosen = [cell for cell in load_cells() if wanted(cell.name)]
-    episodes = tuple(cell for cell in load_reinforce_cells() if wanted(cell.name))
+    reduced = []
+    for study in map(built_in_study, ("ppo", "reinforce")):
+        if chosen := tuple(cell for cell in study.cells if wanted(cell.name) and not cell.program):
+            reduced.append(replace(study, cells=chosen))
     program = build.program.with_name(optimum.PROGRAM)
-    return Task(small_profile(**profile), build, chosen, output, program, reinforce=episodes, studies=tuple(studies))
+    return Task(small_profile(**profile), build, output, program, studies=(*reduced, *studies))
 
 
 class FinishedChild:

@@ -2,7 +2,6 @@
 
 import re
 import subprocess
-import sys
 
 import pytest
 from check_include_layers import faults
@@ -47,11 +46,6 @@ def test_a_folder_of_the_runner_includes_only_those_below(tmp_path, file, header
         (tmp_path / name).touch()
     (tmp_path / file).write_text(f'#include "{header}"')
     assert (faults(tmp_path) == []) == allowed
-
-
-def test_a_moved_entry_point_runs():
-    ended = subprocess.run([sys.executable, "-m", "experiments.model_search", "--help"], cwd=ROOT, capture_output=True)
-    assert ended.returncode == 0 and b"--prl" in ended.stdout
 
 
 @pytest.mark.parametrize("release", sorted(folder.name for folder in ROOT.glob("tests/released/*/")))

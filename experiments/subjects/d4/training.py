@@ -38,8 +38,7 @@ def _train(options: argparse.Namespace) -> Document:
     settings = OpenSettings(**{field.name: getattr(options, field.name) for field in fields(OpenSettings)})
     learner, seed = Learner(settings, options.device), _SEED_SPACING * options.seed
     if options.collect == "ray":
-        # Programs that were written for earlier releases pass options without this one.
-        lists = getattr(options, "trajectories", "stacked") == "lists"
+        lists = options.trajectories == "lists"
         return _rounds(options, learner, RaySampler(options.workers, seed, settings, options.weights == "put", lists))
     with closing(
         VectorSampler(options.envs, seed, options.collect == "processes", options.collect == "ray-vector")

@@ -11,7 +11,6 @@ from experiments.criteria.kinds import COUNT, DEVIATION, SECONDS_TO_TARGET, STEP
 from experiments.criteria.quantities import evaluation_returns
 from plots.verdicts.controls import per_worker
 from plots.records import Record
-from prl.statistics import median
 
 _FIT_FROM = 1 / 20  # of the run's updates
 _FIT_POINTS = 20
@@ -72,11 +71,6 @@ def slope(record: Record) -> float:
 def oscillation(record: Record) -> float:
     """Standard deviation of log10 error about its line."""
     return float(np.std(_fitted(record)[1], ddof=2))
-
-
-def ratio_of_medians(numerators: NDArray[np.float64], denominators: NDArray[np.float64]) -> NDArray[np.float64]:
-    with np.errstate(invalid="ignore"):
-        return np.asarray(median(numerators) / median(denominators))
 
 
 @measures(DEVIATION)

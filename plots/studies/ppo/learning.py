@@ -9,7 +9,7 @@ from experiments.criteria.quantities import evaluation_returns, evaluation_steps
 from plots.records import Record
 from plots.render.formats import NOTHING, NO_ESTIMATE, censored, censored_interval
 from plots.verdicts import judge_effect as judge_effect
-from plots.verdicts.rules import Curve, Family, curve_of, final_return, steps_to
+from plots.verdicts.rules import Curve, Family, curve_of, steps_to
 from prl.records import held_from as held_from
 from prl.statistics import Estimate, Statistic, bootstrap, interquartile_mean
 
@@ -78,10 +78,6 @@ class Learning(Family):
         """Steps to the threshold as crossing() counts them, the whole budget for a seed that never gets there."""
         in_a_row = in_a_row or self.records.method.in_a_row
         return [min(steps_to(record, threshold, in_a_row), float(budget(record))) for record in self.seeds(cell)]
-
-    def final_returns(self, cell: str) -> list[float]:
-        """Mean return of each seed's final evaluation."""
-        return self.values(cell, final_return)
 
     def final_return(self, cell: str) -> Estimate:
         return self.estimates.of("ppo.final_return", cell) or Estimate(math.nan, math.nan, math.nan, 0)

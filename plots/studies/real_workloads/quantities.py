@@ -5,7 +5,6 @@ from __future__ import annotations
 from functools import partial
 
 from experiments.criteria.kinds import MICROSECONDS, MILLISECONDS, TIME_RATIO, measures
-from experiments.criteria.quantities import LAST_EPISODES as LAST_EPISODES
 from experiments.criteria.quantities import last_training_return as last_training_return
 from plots.records import Record
 from plots.studies.reinforce.runs import step_cost_seconds

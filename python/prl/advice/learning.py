@@ -8,15 +8,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from prl.advice.candidates import Candidate
-from prl.advice.problem import Budget, OutOfTime, Problem
+from prl.advice.problem import OutOfTime, Problem
 from prl.advice.race import Race
 from prl.advice.workload import Workload
-from prl.errors import Error
 from prl.measuring import clock
 from prl.records import Record, held_from
 
 IN_A_ROW = 5
-_SEEDS = 5
 _EVALUATIONS = 40
 _EPISODES = 10  # episodes per evaluation
 _PYTHON_EPISODES = 4  # more would take longer than the training between two evaluations
@@ -117,17 +115,3 @@ def race_inexact(exact: Race, modes: Sequence[Candidate], share: float) -> Race:
     exact.budget.say("timing the modes that change learning")
     race.time_all([exact.leader(), *modes], share)
     return race
-
-
-def times_to_target(
-    problem: Problem, workload: Workload, modes: Sequence[Candidate], target: float, budget: Budget
-) -> dict[Candidate, Learned]:
-    """Trains each mode to the target. Every mode gets the same seeds and the same time limit."""
-    trainer, learned = Trainer(problem, workload, target), {}
-    seconds = budget.left() / (_SEEDS * len(modes))
-    for one in modes:
-        try:
-            learned[one] = trainer.learned([trainer.curve(one, seed + 1, seconds) for seed in range(_SEEDS)])
-        except Error as error:
-            learned[one] = Learned([math.inf], failure=str(error))
-    return learned

@@ -46,7 +46,7 @@ def test_a_training_that_starts_in_the_checkout_finds_them(project):
 
 
 @pytest.mark.parametrize(
-    "words", [["simulator.py"], ["-m", "experiments.users_config"], ["-m", "experiments.moved_modules"]]
+    "words", [["simulator.py"], ["-m", "experiments.users_config"], ["-m", "experiments.reference_folder"]]
 )
 def test_the_users_and_the_suites_programs_start_in_one_study(project, monkeypatch, words):
     monkeypatch.setenv("PYTHONPATH", str(ROOT))

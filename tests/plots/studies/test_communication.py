@@ -13,11 +13,12 @@ from experiments.machine.build import Build
 from experiments.criteria.documents import load_documents
 from experiments.programs.codec_costs import costs_of
 from experiments.planning.study import load_studies
+from plots.estimates.declared import built_in_table
 from plots.records import RecordSet
+from plots.studies import claims_of
+from plots.studies.communication.crossover import Cost, crossover_bytes_per_second, update_seconds
+from plots.tables.declared import filled_table
 from plots.verdicts.rules import Rules
-from plots.studies import section_of
-from plots.studies.communication import Cost, crossover_bytes_per_second, crossover_words, learned_table, update_seconds
-from plots.studies.communication.meetings import meetings_table
 from plots.verdicts import Kind
 
 STUDY = next(study for study in load_studies() if study.name == "communication")
@@ -83,7 +84,7 @@ def kinds(moving: dict[str, float], oversubscribed: str = "", exchanges: dict[st
         }
     plan = {**STUDY.plan(Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())), "machine": synthetic.MACHINE}
     records = RecordSet(plan=plan, calibration={}, runs=runs, missing={}, optimum=None)
-    return {claim.id: claim.verdict.kind for claim in section_of(STUDY).judge(BOTH_REMEDIES, load_documents(), records)}
+    return {claim.id: claim.verdict.kind for claim in claims_of(BOTH_REMEDIES, load_documents(), records)}
 
 
 def test_both_halves_of_a_claim_decide_it() -> None:
@@ -141,7 +142,7 @@ def test_rarer_meetings_are_told_apart_by_first_passage_and_by_what_they_have_se
         for cell, steps in reached.items()
     }
     rules = Rules(RecordSet({"machine": synthetic.MACHINE, "cells": {}}, {}, runs, {}, None), "communication")
-    table = meetings_table(STUDY.experiment("communication.meetings"), rules)
+    table = filled_table(built_in_table("communication", "communication.meetings"), rules.records)
     shown = {row.cells[0]: row.cells[1:5] for row in table.rows}
     assert shown["every round"] == ("3/3", "8,192", "[8,192, 8,192] (rough)", "4.00 kB")  # four rounds of 1,000 bytes
     assert shown["every 4 rounds"][1] == "12,288"
@@ -152,23 +153,8 @@ def test_rarer_meetings_are_told_apart_by_first_passage_and_by_what_they_have_se
 def test_a_saving_that_waiting_undoes_confirms_nothing(waiting: float, kind: Kind) -> None:
     seconds = {"every-1": (0.08, 0), "every-8": (0.01, 0), "ranks-central": (0.01, 0), "ranks-free": (0.005, waiting)}
     runs = {f"communication.timing-{cell}": dict.fromkeys(range(1, 7), record(*spent)) for cell, spent in seconds.items()}
-    claim, _ = section_of(STUDY).judge(BOTH_REMEDIES, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
+    claim, _ = claims_of(BOTH_REMEDIES, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
     assert claim.verdict.kind is kind
-
-
-@pytest.mark.parametrize(("final_return", "named"), [(-150.0, {"fp16", "random-k"}), (-400.0, {"fp16"})])
-def test_only_a_codec_that_learns_is_named(final_return: float, named: set[str]) -> None:
-    sizes = {"fp16": 270_000, "random-k:0.01": 5400}
-    costs = {name: {"135000": {"encode_seconds": 1e-6, "decode_seconds": 1e-6, "encoded_bytes": size}} for name, size in sizes.items()}
-    records = {
-        "costs-measured": {"codecs": costs},
-        "learning-fp16": {"final_evaluation": {"mean": -150.0}},
-        "learning-random-k": {"final_evaluation": {"mean": final_return}},
-    }
-    runs = {f"communication.{cell}": dict.fromkeys(range(1, 7), run) for cell, run in records.items()}
-    finding, ranking = crossover_words(STUDY.experiment("communication.less"), RecordSet({"cells": {}}, {}, runs, {}, None))
-    assert {name for name in ("fp16", "random-k") for item in ranking.items if name in item} == named
-    assert {name for name in named if name in finding.text} == {"random-k" if "random-k" in named else "fp16"}
 
 
 def test_a_difference_of_returns_is_that_of_the_returns_beside_it() -> None:
@@ -178,7 +164,7 @@ def test_a_difference_of_returns_is_that_of_the_returns_beside_it() -> None:
         f"communication.learning-{cell}": {seed: {"final_evaluation": {"mean": value}} for seed, value in enumerate(values)}
         for cell, values in returns.items()
     }
-    table = learned_table(STUDY.experiment("communication.less"), RecordSet({"cells": {}}, {}, runs, {}, None))
+    table = filled_table(built_in_table("communication", "communication.learned"), RecordSet({"cells": {}}, {}, runs, {}, None))
     plain, fp16 = table.rows[:2]
     assert float(fp16.cells[4].figure) == float(fp16.cells[1]) - float(plain.cells[1]) == 10
 
@@ -187,7 +173,7 @@ def test_an_unclear_transfer_ratio_names_waiting_as_its_reason() -> None:
     steady = {"every-1": (0.08, 0), "every-8": (0.01, 0), "ranks-central": (0.01, 0.1)}
     runs = {f"communication.timing-{cell}": dict.fromkeys(range(6), record(*spent)) for cell, spent in steady.items()}
     runs["communication.timing-ranks-free"] = {launch: record(0.008 + 0.002 * launch, 0) for launch in range(6)}
-    claim, _ = section_of(STUDY).judge(BOTH_REMEDIES, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
+    claim, _ = claims_of(BOTH_REMEDIES, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
     assert claim.verdict.kind is Kind.INCONCLUSIVE and "waiting" in claim.note
 
 
@@ -202,7 +188,7 @@ def test_one_remedy_confirms_a_claim_and_only_both_refute_it(first: float, async
     forms = {"direct": 1.0, "fp16": 1 / first}
     launches["hosts.exchanges-1g-0"] = {"exchanges": [{"form": form, "workers": 2, "seconds": [time] * 4} for form, time in forms.items()]}
     runs = {cell: dict.fromkeys(range(1, 7), launch) for cell, launch in launches.items()}
-    claims = section_of(STUDY).judge(STUDY, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
+    claims = claims_of(STUDY, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
     # The PPO document has one learner, so rarer synchronisation between two decides nothing of its claim.
     of_central_learner = Kind.CONFIRMED if asynchrony > 1 else Kind.INCONCLUSIVE
     assert [claim.verdict.kind for claim in claims] == [of_central_learner, kind]

@@ -10,7 +10,6 @@ from experiments.costs.calibration import D4_PARAMETERS, step_costs
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import load_studies, study_named
-from experiments.released.cell import load_cells
 from plots.estimates.estimates import FinalRecords
 from plots.pages.headline import answered_tables, document_blocks
 from plots.render.blocks import Table
@@ -123,11 +122,6 @@ def test_all_tables_of_the_ppo_report_have_one_network():
                 assert (cell.option("activation"), cell.option("normalise-rewards")) == ("relu", "true"), cell.name
             else:
                 assert cell.option("preset") == "d4-faithful", cell.name
-
-
-def test_a_released_cell_with_another_preset_keeps_that_presets_network():
-    serial = next(cell for cell in load_cells() if cell.name == "as_is.serial")
-    assert not replace(serial, preset="d4").as_study_cell().option("value-hidden")
 
 
 def test_the_cost_that_balances_a_pipeline_stays_that_of_preset_d4():

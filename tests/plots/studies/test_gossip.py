@@ -13,10 +13,11 @@ import synthetic
 from experiments.machine.build import Build
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import load_studies
+from plots.pages.section import section_blocks
 from plots.records import RecordSet
-from plots.render.blocks import Paragraph
+from plots.render.blocks import FilesOnly, Paragraph, all_blocks
 from plots.verdicts.rules import Rules
-from plots.studies import section_of
+from plots.studies import claims_of
 from plots.studies.gossip.mixing import LABELS, expected_squared_factor, factor, second_eigenvalue
 from plots.studies.gossip.pairs import judge_pairs, pairs_table
 from plots.studies.gossip.traffic import Traffic, disagreement_over_run
@@ -140,7 +141,7 @@ def records_of(ring_apart: float, server_reaches: int = 10) -> RecordSet:
 def test_both_architectures_have_to_learn_and_copies_to_stay_together(
     ring_apart: float, server_reaches: int, kind: Kind
 ) -> None:
-    (claim,) = section_of(STUDY).judge(STUDY, load_documents(), records_of(ring_apart, server_reaches))
+    (claim,) = claims_of(STUDY, load_documents(), records_of(ring_apart, server_reaches))
     assert (claim.id, claim.verdict.kind) == ("D3.c2", kind)
 
 
@@ -163,7 +164,8 @@ def test_pairs_are_judged_by_what_slow_and_fast_workers_can_take(ratio: float, o
 
 
 def test_the_section_has_its_tables_and_figures() -> None:
-    blocks = section_of(STUDY).blocks(STUDY, load_documents(), records_of(0.5), lambda stated: Paragraph(stated.id))
+    page = section_blocks(STUDY, load_documents(), records_of(0.5), lambda stated: Paragraph(stated.id))
+    blocks = list(all_blocks(page, FilesOnly))
     names = {getattr(block, "id", getattr(block, "name", "")) for block in blocks}
     assert {"D3.gossip", "gossip.mixing", "gossip.pairs", "gossip-mixing", "gossip-bytes", "gossip-seconds"} <= names
 
@@ -176,7 +178,7 @@ def test_a_disagreement_that_includes_the_normaliser_decides_nothing(field: dict
             record["configuration"]["hyperparameters"] = {"normalise_observations": True}
             record |= field
             assert math.isfinite(disagreement_over_run(record)) == bool(field)
-    (claim,) = section_of(STUDY).judge(STUDY, load_documents(), records)
+    (claim,) = claims_of(STUDY, load_documents(), records)
     assert claim.verdict.kind is kind
 
 
@@ -184,5 +186,5 @@ def test_a_disagreement_that_includes_the_normaliser_decides_nothing(field: dict
 def test_only_the_rows_without_gradient_clipping_decide(failing: str, kind: Kind) -> None:
     records = records_of(0.5)
     records.runs[f"gossip.learning-{failing}"] = dict.fromkeys(range(1, 11), learning_record("gossip", 0.5, reaches=False))
-    (claim,) = section_of(STUDY).judge(STUDY, load_documents(), records)
+    (claim,) = claims_of(STUDY, load_documents(), records)
     assert claim.verdict.kind is kind

@@ -18,8 +18,9 @@ from experiments.criteria.documents import load_documents
 from experiments.running.freshness import RecordError
 from experiments.planning.profile import load_profile
 from experiments.planning.study import load_studies, study_named
+from plots.pages.section import section_blocks
 from plots.records import RecordSet
-from plots.render.blocks import Paragraph, Table
+from plots.render.blocks import FilesOnly, Paragraph, Table, all_blocks
 from plots.render.formats import size
 from plots.studies import gpu as section
 from plots.studies.ppo.speed_tables import speed_rows
@@ -69,7 +70,8 @@ def records(kernels: dict[str, Any] | None = None) -> RecordSet:
 
 
 def tables(made: RecordSet) -> dict[str, Table]:
-    blocks = section.blocks(STUDY, load_documents(), made, lambda experiment: Paragraph(experiment.line))
+    page = section_blocks(STUDY, load_documents(), made, lambda experiment: Paragraph(experiment.line))
+    blocks = list(all_blocks(page, FilesOnly))
     return {block.id: block for block in blocks if isinstance(block, Table)}
 
 

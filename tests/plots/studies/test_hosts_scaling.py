@@ -7,11 +7,11 @@ from types import SimpleNamespace
 
 from program import ROOT
 
-from experiments.criteria.documents import load_documents
 from experiments.hosts.run import mpirun_command
-from experiments.planning.study import load_studies, study_named
+from experiments.planning.study import study_named
+from plots.estimates.declared import built_in_table
 from plots.records import load_records
-from plots.studies.hosts.scaling import scaling_table
+from plots.tables.declared import filled_table
 
 
 def launches(*rates: float) -> dict[int, dict[str, float]]:
@@ -19,7 +19,6 @@ def launches(*rates: float) -> dict[int, dict[str, float]]:
 
 
 def test_a_speedup_is_over_the_serial_rounds_beside_it() -> None:
-    study = next(study for study in load_studies() if study.name == "hosts")
     runs = {
         "hosts.scaling-serial": launches(240.0, 260.0),
         "hosts.scaling-4-here": launches(1000.0, 1000.0),
@@ -29,7 +28,7 @@ def test_a_speedup_is_over_the_serial_rounds_beside_it() -> None:
         "hosts.scaling-4-100m-0": launches(740.0, 760.0),
     }
     records = SimpleNamespace(runs=runs, missing={"hosts.scaling-8-100m-0": "no network namespaces"})
-    table = scaling_table(study.experiment("D4.hosts_scaling"), load_documents(), records)  # type: ignore[arg-type]
+    table = filled_table(built_in_table("hosts", "D4.hosts_scaling"), records)  # type: ignore[arg-type]
     first, second = table.rows[:2]
     assert first.measured and first.cells[:4] == ("100 Mb/s", "4", "750", "3.00") and first.cells[5:8] == ("4.01", "2.90", "2")
     assert not second.measured and second.cells[-1].reason == "no network namespaces"

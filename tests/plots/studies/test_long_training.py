@@ -3,13 +3,13 @@
 from unittest import mock
 
 import pytest
-from plots.studies.long_training import seconds_ratio_at_equal_steps
 
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import studies_of_plan
 from plots.pages.section import section_blocks
 from plots.records import RecordSet
 from plots.render.blocks import Answer, Table
+from plots.studies.earlier.long_training import seconds_ratio_at_equal_steps
 
 
 def training(speed, held_from=10, launch=0.0):

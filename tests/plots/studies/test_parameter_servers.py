@@ -11,12 +11,12 @@ import pytest
 
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import study_named
+from plots.estimates.declared import built_in_table
 from plots.records import RecordSet
 from plots.studies.parameter_servers import judge_asynchronous, judge_faster_per_update
-from plots.studies.parameter_servers.q_network import drawdown
-from plots.studies.parameter_servers.quantities import changes_to, oscillation, ratio_of_medians, slope, transitions_to
-from plots.studies.parameter_servers.tables import undone_table
+from plots.studies.parameter_servers.quantities import changes_to, drawdown, oscillation, slope, transitions_to
 from plots.studies.tabular.runs import Tabular
+from plots.tables.declared import filled_table
 from plots.verdicts import Kind
 
 
@@ -56,11 +56,6 @@ def test_passages_count_transitions_and_changes_of_the_table() -> None:
     assert math.isinf(changes_to(run, 0.01))
 
 
-def test_a_seed_that_never_gets_there_counts_as_more_than_all_others() -> None:
-    assert ratio_of_medians(np.array([[1.0, math.inf, 3.0]]), np.array([[1.0, 2.0, math.inf]]))[0] == 1.5
-    assert math.isnan(ratio_of_medians(np.array([[math.inf]]), np.array([[math.inf]]))[0])
-
-
 def test_what_merges_undo_is_shown_against_updates_of_single_cells() -> None:
     def run(passage: int, agreement: str, rate: float = 1.0) -> dict[str, Any]:
         errors = [1.0] * (passage - 1) + [0.1] * (20 - passage)
@@ -68,12 +63,12 @@ def test_what_merges_undo_is_shown_against_updates_of_single_cells() -> None:
         return {**record(errors), "configuration": configuration, "oversubscribed": False}
 
     runs = {
-        "study.servers-shared-2": {seed: run(4, "shared") for seed in range(3)},
-        "study.servers-whole-2": {seed: run(8, "server") for seed in range(3)},
-        "study.servers-merge-2": {seed: run(20, "server", 0.5) for seed in range(3)},
+        "parameter_servers.servers-shared-2": {seed: run(4, "shared") for seed in range(3)},
+        "parameter_servers.servers-whole-2": {seed: run(8, "server") for seed in range(3)},
+        "parameter_servers.servers-merge-2": {seed: run(20, "server", 0.5) for seed in range(3)},
     }
     records = cast(RecordSet, SimpleNamespace(runs=runs, missing={}))
-    rows = {row.cells[0]: row for row in undone_table(Tabular(records, "study")).rows}
+    rows = {row.cells[0]: row for row in filled_table(built_in_table("parameter_servers", "D2.undone"), records).rows}
     assert rows["one shared table"].cells[1:3] == ("4,000", "–")
     assert rows["asynchronous: merged, rate 1.0"].cells[1:3] == ("8,000", "2.00")
     assert rows["asynchronous: merged, rate 0.50"].cells[1] == "> 19,000"

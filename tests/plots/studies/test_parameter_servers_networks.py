@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from plots.studies.parameter_servers.networks import bytes_per_segment, mean_lag, place, share_at_server
+from plots.studies.parameter_servers.networks import bytes_per_segment, mean_lag, share_at_server
 
 
 def record(collect: str, shards: int) -> dict[str, Any]:
@@ -24,8 +24,3 @@ def test_quantities_of_a_run() -> None:
     assert bytes_per_segment(run) == 2000.0
     assert mean_lag(run) == 0.5
     assert share_at_server(run) == pytest.approx(0.2)
-
-
-def test_where_parameters_are_served() -> None:
-    places = [place(record(*how)) for how in (("processes", 1), ("mpi", 1), ("mpi", 2))]
-    assert places == ["shared memory", "1 MPI rank", "2 MPI ranks"]

@@ -11,33 +11,28 @@ import pytest
 import synthetic
 import synthetic_reinforce as model
 
+from experiments.costs.calibration import StepCosts
+from experiments.costs.reinforce_cost import calibrate, epoch_at, target_seconds, timed_epochs
 from experiments.machine.build import Build
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
 from experiments.planning.profile import Profile, load_profile
 from experiments.planning.study import study_named
-from experiments.reinforce import (
-    calibrate,
-    epoch_at,
-    left_out,
-    load_reinforce_cells,
-    reinforce_stages,
-    target_seconds,
-    timed_epochs,
-)
+from plots.studies.reinforce import result_blocks
 from plots.verdicts.evidence import Judged
 from plots.records import RecordSet
 from plots.studies.reinforce.claims import bits_evidence, judge_reinforce_claims
 from plots.studies.reinforce.runs import Reinforce, compose, epoch_steps
-from plots.studies.reinforce.section import reinforce_section
 from plots.studies.reinforce.tables import break_evens, reinforce_summary_rows, reinforce_tables, time_rows
 from plots.verdicts import OVERSUBSCRIBED, Kind
 from plots.verdicts.material import judge_study
 
-CELLS = load_reinforce_cells()
+CELLS = tuple(cell for cell in study_named("reinforce").cells if not cell.program)
+STUDY = replace(study_named("reinforce"), cells=CELLS)
 TABLE = load_experiments()["D0.reinforce"]
 DOCUMENTS = load_documents()
 COST_SECONDS = 280e-6
+COSTS = StepCosts(reinforce=COST_SECONDS)
 # The model machine does not run the document's own program, so prl stands in for it.
 ON_PRL = load_experiments()
 ON_PRL = ON_PRL | {"D0.c1": replace(ON_PRL["D0.c1"], parameters=ON_PRL["D0.c1"].parameters | {"ours_decides": True})}
@@ -52,7 +47,7 @@ def build(cores: int = 2) -> Build:
 
 def make_runs(profile: Profile, noise: float = 0.002) -> Runs:
     runs: Runs = {}
-    for stage in reinforce_stages(profile, build(), CELLS, COST_SECONDS):
+    for stage in STUDY.stages(profile, build(), COSTS):
         for run in stage.runs:
             runs.setdefault(run.cell.name, {})[run.replicate] = synthetic.make_record(
                 list(run.arguments), noise * (1 + 0.1 * run.replicate)
@@ -61,7 +56,7 @@ def make_runs(profile: Profile, noise: float = 0.002) -> Runs:
 
 
 def record_set(runs: Runs, profile: Profile) -> RecordSet:
-    reasons = left_out(CELLS, 2)
+    reasons = STUDY.reasons(build(2))
     plan = {
         "profile": profile.as_dict(),
         "cells": {cell.name: cell.as_dict() for cell in CELLS},
@@ -100,7 +95,7 @@ def slowed(record: dict[str, Any], factor: float, epochs: list[int] | None = Non
 
 @pytest.mark.parametrize("name", ["smoke", "default", "full"])
 def test_every_run_has_a_record_of_its_own_and_timed_ones_run_alone(name: str) -> None:
-    stages = reinforce_stages(load_profile(name), build(4), CELLS, COST_SECONDS)
+    stages = STUDY.stages(load_profile(name), build(4), COSTS)
     records = [run.record for stage in stages for run in stage.runs]
     assert len(set(records)) == len(records)
     if name != "default":
@@ -110,7 +105,7 @@ def test_every_run_has_a_record_of_its_own_and_timed_ones_run_alone(name: str) -
 
 
 def test_rows_of_equal_shards_differ_in_their_mode_alone() -> None:
-    stages = reinforce_stages(load_profile("default"), build(4), CELLS, COST_SECONDS)
+    stages = STUDY.stages(load_profile("default"), build(4), COSTS)
     lines = [run.arguments for stage in stages for run in stage.runs if run.cell.kind == "timing"]
     for option in ("--envs", "--rounds", "--seed", "--preset"):
         assert len({line[line.index(option) + 1] for line in lines}) == 1, option
@@ -120,19 +115,19 @@ def test_rows_of_equal_shards_differ_in_their_mode_alone() -> None:
 
 
 def test_busy_processes_without_cores_are_left_out_with_the_reason() -> None:
-    stages = reinforce_stages(load_profile("default"), build(2), CELLS, COST_SECONDS)
+    stages = STUDY.stages(load_profile("default"), build(2), COSTS)
     planned = {run.cell.name for stage in stages for run in stage.runs}
     assert "reinforce.wait-serial" in planned and "reinforce.wait-processes-4" in planned
     # The serial row, too, which would stand alone.
-    assert left_out(CELLS, 2).keys() == {f"reinforce.busy-{name}" for name in ("serial", "processes-4", "processes-4-split")}
-    assert not planned & left_out(CELLS, 2).keys() and left_out(CELLS, 4) == {}
+    assert STUDY.reasons(build(2)).keys() == {f"reinforce.busy-{name}" for name in ("serial", "processes-4", "processes-4-split")}
+    assert not planned & STUDY.reasons(build(2)).keys() and STUDY.reasons(build(4)) == {}
     launches = [run for stage in stages for run in stage.runs if run.cell.name == "reinforce.wait-processes-4-split"]
     assert len(launches) == 1  # its learners compete for cores, so it gives no verdict
 
 
 def test_smoke_is_short_and_default_keeps_its_share() -> None:
     for name, limit in (("smoke", 25.0), ("default", 290.0)):
-        stages = reinforce_stages(load_profile(name), build(), CELLS, COST_SECONDS)
+        stages = STUDY.stages(load_profile(name), build(), COSTS)
         assert sum(run.estimate_seconds / stage.slots for stage in stages for run in stage.runs) < limit
 
 
@@ -169,7 +164,7 @@ def test_calibrated_cost_makes_the_serial_training_last_the_documents_minutes() 
 
 def test_composed_seconds_are_those_of_the_whole_training_at_full_cost() -> None:
     _, held_out = timed_epochs(TABLE, 200)
-    stages = reinforce_stages(load_profile("default"), build(4), CELLS, COST_SECONDS)
+    stages = STUDY.stages(load_profile("default"), build(4), COSTS)
     for cell in ("wait-serial", "wait-processes-4", "busy-processes-4-split"):
         run = next(run for stage in stages for run in stage.runs if run.cell.name == f"reinforce.{cell}")
         words = list(run.arguments)
@@ -322,5 +317,5 @@ def test_tables_hold_every_row_in_its_columns(runs: Runs) -> None:
     assert (len(returns.rows), len(minutes.rows), len(speedups.rows), len(pays.rows)) == (2, 12, 12, 4)
     for table in (returns, minutes, speedups, pays):
         assert all(len(row.cells) == len(table.columns) for row in table.rows)
-    assert reinforce_section(TABLE, DOCUMENTS, records)
-    assert not reinforce_section(TABLE, DOCUMENTS, record_set({}, load_profile("default")))
+    assert result_blocks(TABLE, DOCUMENTS, records)
+    assert not result_blocks(TABLE, DOCUMENTS, record_set({}, load_profile("default")))

@@ -13,29 +13,21 @@ import synthetic_rules
 from experiments.machine.build import Build
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
-from experiments.planning.profile import load_profile
-from experiments.released.rules import load_rules
+from experiments.planning.study import study_named
 from experiments.planning.study import StudyCell
+from plots.estimates.declared import built_in_table
+from plots.pages.section import section_blocks
+from plots.tables.declared import filled_table
 from plots.verdicts.evidence import Judged
 from plots.records import RecordSet
-from plots.render.blocks import Figure, Paragraph, Table
+from plots.render.blocks import Figure, FilesOnly, Paragraph, Table, all_blocks
 from plots.render.cells import NOT_REACHED
 from plots.render.formats import censored
-from plots.render.terminal import WIDTH, render_table
 from plots.verdicts.rules import Rules, first_episode_steps, judge_reached, mean_over_run
 from plots.studies.rules.claims import judge_rule_claims
-from plots.studies.rules.section import rule_blocks
-from plots.studies.rules.tables import (
-    agents_table,
-    forms_table,
-    lag_table,
-    learning_tables,
-    narrow_learning_table,
-    staleness_table,
-)
 from plots.verdicts import Kind, Verdict
 
-DEFAULT = load_rules(load_profile("default"))
+DEFAULT = study_named("rules")
 CELLS = DEFAULT.cells
 BUILD = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())
 SEEDS = 5
@@ -67,7 +59,12 @@ def judged(runs: Runs, rate_line: float = 0.0) -> dict[str, Judged]:
 
 
 def blocks_of(runs: Runs) -> list[Any]:
-    return rule_blocks(load_experiments(), record_set(runs), lambda experiment: Paragraph(experiment.id))
+    page = section_blocks(DEFAULT, load_documents(), record_set(runs), lambda experiment: Paragraph(experiment.id))
+    return list(all_blocks(page, FilesOnly))
+
+
+def table_of(name: str, runs: Runs, rows: Any = None) -> Table:
+    return filled_table(built_in_table("rules", name), record_set(runs), rows)
 
 
 def cell_named(name: str) -> StudyCell:
@@ -84,7 +81,7 @@ def test_first_passage_counts_seeds_that_never_get_there(runs: Runs) -> None:
     assert (passage.reached, passage.held, passage.n) == (2, 2, 5)
     assert math.isinf(passage.steps.value) and math.isinf(passage.seconds.value)
     assert passage.steps_budget == STEPS
-    table = learning_tables(load_experiments()["rules.learning"], record_set(runs))[0]
+    table = table_of("rules.learning", runs)
     row = next(row for row in table.rows if row.cells[0] == "A2C")
     assert row.cells[2:4] == ("2/5", "> 50,000") and row.cells[7] == "2/5"
     assert isinstance(row.cells[-1], Verdict) and row.cells[-1].kind is Kind.INCONCLUSIVE
@@ -167,7 +164,7 @@ def test_lags_are_weighed_by_segments(runs: Runs) -> None:
     assert staleness.lags == (0, 2, 5) and staleness.shares == pytest.approx((0.72, 0.08, 0.2))
     assert staleness.mean == pytest.approx(1.16)
     assert (staleness.quantile(0.5), staleness.quantile(0.95), staleness.largest) == (0, 5, 5)
-    table = staleness_table([{"cell": "learning-impala-threads-2", "label": "x"}], record_set(runs))
+    table = table_of("D3.staleness", runs, [{"cell": "learning-impala-threads-2", "label": "x"}])
     assert table.rows[0].cells[:7] == ("x", "1.16", "0", "5", "5", "72 %", "5")
 
 
@@ -200,7 +197,7 @@ def test_one_seed_that_misses_among_many_leaves_tables_and_claims_confirmed(runs
         many[cell.name][15] = record(cell, 15, crosses_at=STEPS + 1)
     experiments = load_experiments()
     claims = judge_rule_claims(experiments, load_documents(), record_set(many))
-    table = learning_tables(experiments["rules.learning"], record_set(many))[0]
+    table = table_of("rules.learning", many)
     assert {claim.verdict.kind for claim in claims[1:]} == {row.cells[-1].kind for row in table.rows} == {Kind.CONFIRMED}
     assert any("14/15" in row.what for row in claims[0].evidence)
     assert claims[0].note and not judged({})["D1.c4"].note
@@ -256,7 +253,7 @@ def test_records_without_single_episodes_give_no_verdict(runs: Runs) -> None:
     for made in runs["rules.d1-printed"].values():
         del made["first_episode_above"]
     assert judged(runs)["D1.c4"].verdict.kind is Kind.NOT_RUN
-    table = agents_table(load_experiments()["D1.c4"], record_set(runs))
+    table = table_of("D1.dqn", runs)
     assert table.rows[0].cells[8:10] == ("–", "–") and table.rows[2].cells[8:10] == ("5/5", "4,000")
 
 
@@ -292,27 +289,19 @@ def test_some_rows_without_records_leave_the_others(runs: Runs) -> None:
         assert all(len(row.cells) == len(table.columns) for row in table.rows)
     assert sum(not row.measured for row in tables["rules.learning"].rows) == 1
     assert judged(runs)["D3.c4"].verdict.kind is Kind.NOT_RUN
-    lagging = lag_table(load_experiments()["D3.c4"], record_set(runs)).rows[6].cells
+    lagging = table_of("D3.vtrace_lag", runs).rows[6].cells
     assert lagging[0] == "16, with ratios" and isinstance(lagging[-1], Verdict) and lagging[-1].kind is Kind.NOT_RUN
 
 
-def test_the_terminal_has_room_for_the_learning_table(runs: Runs) -> None:
-    for have in (runs, {}):
-        text = render_table(narrow_learning_table(load_experiments()["rules.learning"], record_set(have)))
-        assert max(map(len, text.splitlines())) <= WIDTH
-
-
 def test_each_row_of_learning_has_its_own_target(runs: Runs) -> None:
-    experiment = load_experiments()["rules.learning"]
-    rows = experiment.parameters["rows"]
-    experiment.parameters["rows"] = [rows[0], rows[0] | {"threshold_return": 9999}]
-    table = learning_tables(experiment, record_set(runs))[0]
+    first = built_in_table("rules", "rules.learning").rows[0]
+    table = table_of("rules.learning", runs, [first, {**first, "threshold_return": 9999}])
     assert [row.cells[2] for row in table.rows] == ["5/5", "0/5"]
 
 
 def test_workers_without_recorded_lags_have_none_in_the_table(runs: Runs) -> None:
     for made in runs["rules.learning-a2c"].values():
         made["staleness"] = []
-    table = forms_table(load_experiments()["D3.c3"], record_set(runs))
+    table = table_of("D3.a3c", runs)
     largest = [row.cells[table.columns.index("largest lag")] for row in table.rows]
     assert (largest[0], largest[-1]) == ("–", "2")

@@ -10,19 +10,19 @@ from scipy import stats
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import study_named
-from plots.pages.headline import communication_table, speedup_table
+from plots.estimates.estimates import share_of_seeds
 from plots.records import RecordSet
-from plots.render.data import render_csv
+from plots.render.data import table_csv
+from plots.studies.ppo import report_tables
 from plots.studies.ppo.claims import judge_claims
 from plots.studies.ppo.convergence_tables import distinct_runs
 from plots.studies.ppo.learning import Learning
 from plots.studies.ppo.side_by_side import speedups, transfers
 from plots.studies.ppo_search import ranked
 from plots.verdicts import Kind, judge_above
-from plots.verdicts.evidence import Judged
 from plots.verdicts.groups import ClaimGroup, group_of
-from plots.verdicts.material import Material, judge_study, what_would_settle
-from plots.verdicts.rules import Rules, share_of_seeds
+from plots.verdicts.material import judge_study
+from plots.verdicts.rules import Rules
 from prl.statistics import Estimate
 
 EXPERIMENTS, DOCUMENTS = load_experiments(), load_documents()
@@ -86,7 +86,7 @@ def test_communication_is_judged_by_rays_share_with_8_workers(regime, cores, kin
     assert {one.verdict.kind for one in times} == {Kind.NOT_COMPARABLE}
     assert [one.verdict.kind for one in shares[::2]] == kinds
     assert [one.link.value for one in times] == pytest.approx([2.0, 1.0, 5.0])
-    table = communication_table(Material(records, DOCUMENTS, EXPERIMENTS, [], ()))
+    table = report_tables.communication(EXPERIMENTS, DOCUMENTS, records).table.without("reason")
     assert table.rows[0].cells[next(i for i, name in enumerate(table.columns) if "put" in name)].startswith("20")
     # The object store also gets a row, and its column moves no other one.
     assert table.rows[-1].cells[table.columns.index("ms, Ray")].startswith("20") and "put" in table.columns[-1]
@@ -94,8 +94,8 @@ def test_communication_is_judged_by_rays_share_with_8_workers(regime, cores, kin
 
 def test_the_speed_table_has_the_documents_rows_and_its_intervals_become_numbers_in_csv():
     records = records_of({"wait.torch-single": launch(1000), "wait.torch-ray-4": launch(1500)})
-    table = speedup_table(Material(records, DOCUMENTS, EXPERIMENTS, [], ()))
-    rows = list(csv.DictReader(io.StringIO(render_csv(table))))
+    table = report_tables.speeds(EXPERIMENTS, DOCUMENTS, records, name="speed").table
+    rows = list(csv.DictReader(io.StringIO(table_csv(table))))
     assert [int(row["steps/s, reported"]) for row in rows] == [row["fps"] for row in DOCUMENTS.rows("D4.speed")]
     assert [rows[2][f"speedup, PyTorch{end}"] for end in ("", " low", " high")] == ["1.50"] * 3
 
@@ -133,7 +133,6 @@ def test_an_inconclusive_claim_predicts_the_runs_that_would_settle_it():
     # The interval reaches twice as far as the threshold lies, so it takes four times the runs.
     verdict = judge_above(Estimate(1.1, 0.9, 1.3, 10), 1.0)
     assert verdict.runs_to_settle == pytest.approx(40)
-    assert " 4" in what_would_settle(Judged("", "", verdict, "", ()))
 
 
 @pytest.mark.parametrize(("reached", "seeds"), [(0, 7), (3, 5), (41, 60), (9, 9)])

@@ -9,12 +9,13 @@ from typing import Any
 import pytest
 
 from experiments.planning.study import load_studies
+from plots.estimates.declared import built_in_table
 from plots.studies.simulated_scaling.exchanges import typical_seconds
 from plots.render.blocks import Row
 from plots.studies.simulated_scaling.simulation import Work, simulated_work
-from plots.studies.hosts.codecs import codecs_table
 from plots.studies.simulated_scaling.checks import Check, checks_tables
 from plots.studies.simulated_scaling.many_cores import speedup_bound
+from plots.tables.declared import filled_table
 from plots.verdicts import Kind
 from prl.statistics import Estimate
 
@@ -78,7 +79,7 @@ def test_a_codec_has_to_win_where_the_equation_says_so() -> None:
     cost = {"encode_seconds": 20e-6, "decode_seconds": 15e-6, "encoded_bytes": 270_000.0}
     costs = {"codecs": {codec: {"135000": cost} for codec in ("fp16", "int8")}}
     found.runs["communication.costs-measured"] = {1: costs}
-    table = codecs_table(STUDIES["hosts"].experiment("D4.hosts_codecs"), found)
+    table = filled_table(built_in_table("hosts", "D4.hosts_codecs"), found)
     verdicts = {(row.cells[0], row.cells[1]): row.cells[-1] for row in table.rows}
     assert verdicts["fp16", "100 Mb/s"].kind is Kind.CONFIRMED  # type: ignore[union-attr]
     assert verdicts["int8", "100 Mb/s"].kind is Kind.REFUTED  # type: ignore[union-attr]

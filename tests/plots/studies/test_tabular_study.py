@@ -11,24 +11,27 @@ from unittest import mock
 import pytest
 import synthetic
 
+from experiments.costs.calibration import StepCosts
 from experiments.machine.build import Build
 from experiments.criteria.definitions import load_experiments
 from experiments.criteria.documents import load_documents
 from experiments.planning.profile import load_profile
-from experiments.released.tabular import TabularCell, load_tabular_cells, tabular_stages
+from plots.estimates.declared import built_in_table
+from plots.render.blocks import Table
+from plots.tables.declared import filled_table
 from plots.verdicts.evidence import Judged
 from plots.records import RecordSet
-from experiments.planning.study import study_named
+from experiments.planning.study import StudyCell, study_named
 from plots.studies import tabular
 from plots.studies.tabular.claims import judge_tabular_claims
-from plots.studies.tabular.tables import tabular_tables
 from plots.verdicts import OVERSUBSCRIBED, Kind
 
-CELLS = load_tabular_cells()
+STUDY = study_named("tabular")
+CELLS = STUDY.cells
 SEEDS = 5
 
 
-def record(cell: TabularCell, seed: int, **changes: Any) -> dict[str, Any]:
+def record(cell: StudyCell, seed: int, **changes: Any) -> dict[str, Any]:
     """As the runner would write it, of a machine on which 2 workers are 1.7 times as fast, subsets are off by a quarter
     of the largest value and N waiting agents N times as fast."""
     noise = random.Random(f"{cell.name} {seed}").uniform(0.99, 1.01)
@@ -38,12 +41,12 @@ def record(cell: TabularCell, seed: int, **changes: Any) -> dict[str, Any]:
     made = {
         "configuration": {
             "environment": options["env"],
-            "collect": cell.collect,
+            "collect": options["collect"],
             "agreement": options.get("agreement", "none"),
             "experience": options["experience"],
             "agents": cell.workers,
             "workers": cell.workers,
-            "step_cost": cell.step_cost,
+            "step_cost": options.get("step-cost", "none"),
             "evaluation": {"stop_at_error": 0.2},
             "hyperparameters": {
                 "step_size": options.get("step-size", "power:0.8"),
@@ -70,6 +73,10 @@ def record_set(runs: dict[str, dict[int, dict[str, Any]]]) -> RecordSet:
     return RecordSet(plan=plan, calibration={}, runs=runs, missing=missing, optimum=None)
 
 
+def table_of(name: str, runs: dict[str, dict[int, dict[str, Any]]]) -> Table:
+    return filled_table(built_in_table("tabular", f"D1.tabular_{name}"), record_set(runs))
+
+
 @pytest.fixture
 def runs() -> dict[str, dict[int, dict[str, Any]]]:
     return {
@@ -85,7 +92,7 @@ def judged(runs: dict[str, dict[int, dict[str, Any]]]) -> dict[str, Judged]:
 @pytest.mark.parametrize("name", ["smoke", "default", "full"])
 def test_every_run_has_a_record_of_its_own_and_options_that_the_runner_has(name: str) -> None:
     build = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())
-    stages = tabular_stages(load_profile(name), build, CELLS)
+    stages = STUDY.stages(load_profile(name), build, StepCosts())
     records = [run.record for stage in stages for run in stage.runs]
     assert len(set(records)) == len(records)
     if name != "default":
@@ -98,7 +105,7 @@ def test_every_run_has_a_record_of_its_own_and_options_that_the_runner_has(name:
 def test_smoke_is_short_and_default_below_two_minutes() -> None:
     build = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())
     for name, limit in (("smoke", 15.0), ("default", 120.0)):
-        stages = tabular_stages(load_profile(name), build, CELLS)
+        stages = STUDY.stages(load_profile(name), build, StepCosts())
         assert sum(run.estimate_seconds / stage.slots for stage in stages for run in stage.runs) < limit
 
 
@@ -155,7 +162,7 @@ def test_what_would_refute_does(runs: dict[str, dict[int, dict[str, Any]]]) -> N
 
 def test_one_disturbed_launch_does_not_move_the_agents_speedup(runs: dict[str, dict[int, dict[str, Any]]]) -> None:
     runs["tabular.agents-wait-8"][1]["seconds"]["learn"] *= 50
-    assert float(tabular_tables(record_set(runs))[2].rows[-1].cells[6]) == pytest.approx(8.0, rel=0.03)
+    assert float(table_of("agents", runs).rows[-1].cells[6]) == pytest.approx(8.0, rel=0.03)
 
 
 def test_the_speedup_of_each_placement_stands_beside_the_verdict(runs: dict[str, dict[int, dict[str, Any]]]) -> None:
@@ -184,11 +191,11 @@ def test_too_few_seeds_and_missing_cells_decide_nothing(runs: dict[str, dict[int
     few = {name: {1: of_cell[1]} for name, of_cell in runs.items()}
     assert {claim.verdict.kind for claim in judged(few).values()} == {Kind.INCONCLUSIVE}
     assert {claim.verdict.kind for claim in judged({}).values()} == {Kind.NOT_RUN}
-    assert tabular_tables(record_set({})) == []
+    assert not any(table_of(name, {}).rows for name in ("speed", "error", "agents"))
 
 
 def test_tables_hold_every_cell_once(runs: dict[str, dict[int, dict[str, Any]]]) -> None:
-    speed, error, agents = tabular_tables(record_set(runs))
+    speed, error, agents = (table_of(name, runs) for name in ("speed", "error", "agents"))
     assert len(speed.rows) == sum(cell.group == "speed" for cell in CELLS)
     assert len(error.rows) == sum(cell.group in ("limit", "subsets") for cell in CELLS)
     assert len(agents.rows) == 8

@@ -14,8 +14,11 @@ import synthetic
 from experiments.criteria.documents import load_documents
 from experiments.programs import model_search, policy_evaluations
 from experiments.planning.study import load_studies
+from plots.estimates.declared import built_in_table
+from plots.pages.section import section_blocks
 from plots.records import RecordSet
-from plots.render.blocks import Figure
+from plots.render.blocks import Figure, FilesOnly, all_blocks
+from plots.tables.declared import filled_table
 from plots.verdicts.rules import Rules
 from plots.studies import task_parallelism as section
 from plots.verdicts import Kind
@@ -61,7 +64,7 @@ def test_tasks_at_once_are_judged_by_their_ratios() -> None:
 
 
 def test_evaluations_at_once_are_held_against_those_of_the_same_launch() -> None:
-    found = section.search_table(STUDY.experiment("D0.c4"), Rules(records({"evaluate-one": 2.0, "evaluate-two": 1.0}), STUDY.name))
+    found = filled_table(built_in_table(STUDY.name, "D0.c4.search"), records({"evaluate-one": 2.0, "evaluate-two": 1.0}))
     assert [row.cells[:3] for row in found.rows[-2:]] == [("evaluation of policies", "4", "2")] * 2
     assert found.rows[-1].cells[4] == "2.00 [2.00, 2.00]"
 
@@ -121,7 +124,8 @@ def test_a_study_file_has_the_options_of_its_cell() -> None:
 
 
 def test_tables_and_figure_are_made_of_the_records() -> None:
-    made = section.blocks(STUDY, load_documents(), records({"search-one": 8.0, "search-two": 4.0}), lambda experiment: experiment)  # type: ignore[arg-type, return-value]
+    page = section_blocks(STUDY, load_documents(), records({"search-one": 8.0, "search-two": 4.0}), lambda experiment: experiment)  # type: ignore[arg-type, return-value]
+    made = list(all_blocks(page, FilesOnly))
     tables = {block.id: block for block in made if hasattr(block, "columns")}
     assert "2.00" in str(tables["D0.c4.search"].rows[1].cells[4])
     assert len(tables["D0.c6.ways"].rows) == 11

@@ -9,8 +9,9 @@ import synthetic
 
 from experiments.criteria.documents import load_documents
 from experiments.planning.study import load_studies
+from plots.pages.section import section_blocks
 from plots.records import RecordSet
-from plots.render.blocks import Figure, Paragraph, Table
+from plots.render.blocks import Figure, FilesOnly, Paragraph, Table, all_blocks
 from plots.studies import three_ways as section
 from plots.verdicts import Kind
 
@@ -50,7 +51,8 @@ def verdicts(speeds: dict[str, float], *args: Any, **options: Any) -> dict[str, 
 
 
 def test_both_halves_have_a_table_whose_rows_are_whole_and_a_figure() -> None:
-    made = section.blocks(STUDY, load_documents(), records_of({}, {"ways-asynchronous": 1}), lambda e: Paragraph(e.id))
+    page = section_blocks(STUDY, load_documents(), records_of({}, {"ways-asynchronous": 1}), lambda e: Paragraph(e.id))
+    made = list(all_blocks(page, FilesOnly))
     tables = [block for block in made if isinstance(block, Table)]
     assert {table.id for table in tables} == {"D3.ways", "D3.spread"}
     assert all(len(row.cells) == len(table.columns) for table in tables for row in table.rows)
@@ -83,10 +85,3 @@ def test_each_of_two_has_to_win_a_setting_in_one_reading() -> None:
     assert verdicts({**each, "samples-central": 1500.0})["D3.c8"] == "refuted"
     assert verdicts({**each, "gradients-sampling": 1500.0})["D3.c8"] == "inconclusive"
     assert verdicts(each, oversubscribed="samples-central")["D3.c8"] == "confirmed"
-
-
-def test_seeds_that_get_there_are_judged_from_three_on() -> None:
-    assert section.judge_passages([1.0, 2.0, 3.0]).kind is Kind.CONFIRMED
-    assert section.judge_passages([math.inf] * 3).kind is Kind.REFUTED
-    assert section.judge_passages([1.0, math.inf, 3.0]).kind is Kind.INCONCLUSIVE
-    assert section.judge_passages([1.0, 2.0]).kind is Kind.INCONCLUSIVE

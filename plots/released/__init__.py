@@ -1,1 +1,0 @@
-"""Compatibility code that only programs written for earlier releases call (experiments/moved_modules.py)."""

@@ -1,1 +1,0 @@
-from plots.released.studies.hosts import judge as judge
