@@ -25,10 +25,10 @@ inline constexpr TablePreset kDefaultOfRollouts = {.name = "table",
                                                    .epsilon = "total:1:0.1:100000"};
 
 inline constexpr TablePreset kBasicTable = {.name = "basic",
-                                                 .description = "a constant epsilon; too short for Taxi",
-                                                 .steps = 100'000,
-                                                 .step_size = "power:0.8",
-                                                 .epsilon = "constant:0.1"};
+                                            .description = "a constant epsilon; too short for Taxi",
+                                            .steps = 100'000,
+                                            .step_size = "power:0.8",
+                                            .epsilon = "constant:0.1"};
 
 inline constexpr TablePreset kTunedTable = {.name = "tuned",
                                             .description = "solves Taxi, CliffWalking and FrozenLake",

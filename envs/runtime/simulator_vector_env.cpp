@@ -29,10 +29,11 @@ bool is_usable(float value) { return std::abs(value) <= kOverflowingValue; }
 
 void warn_of_overflow(EnvironmentWarnings* warnings, const char* what, float value) {
   if (warnings == nullptr) return;
-  warnings->raise(WarningKind::kOverflow,
-                  fmt::format("the environment returned {} of {:.3g}, whose square is too large for float32: clip it in "
-                              "the environment",
-                              what, value));
+  warnings->raise(
+      WarningKind::kOverflow,
+      fmt::format("the environment returned {} of {:.3g}, whose square is too large for float32: clip it in "
+                  "the environment",
+                  what, value));
 }
 
 constexpr const char* kOfReset = "reset() returned an observation";

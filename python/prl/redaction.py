@@ -41,7 +41,9 @@ _URL = re.compile(r"""://(?:([^\s'"@]+)@)?([\w.-]*)""")
 _REMOTE = re.compile(r"(?<![\w./:-])[\w.-]+@[\w.-]+(?=:)")
 # What follows the scheme of an HTTP header's credentials.
 _CREDENTIALS = re.compile(r"""(?:(?<=Bearer )|(?<=uthorization: Basic )|(?<=uthorization: Token ))[^\s'"]+""")
-_PATH = re.compile(r"""(?:(?<![^\s=:,'"(\[`])|(?<=file://)|(?<=:///)|(?<=(?<![\w-])-[A-Za-z]))/[\w.~@+-]+/[^\s:;,'"`)\]]*""")
+_PATH = re.compile(
+    r"""(?:(?<![^\s=:,'"(\[`])|(?<=file://)|(?<=:///)|(?<=(?<![\w-])-[A-Za-z]))/[\w.~@+-]+/[^\s:;,'"`)\]]*"""
+)
 # A word's first path may contain spaces.
 _LEADING_PATH = re.compile(r"^((?:[+-]*[\w.-]+=)?(?:py:)?)(/[\w.~@+-][^/:;,\n]*/[^:;,'\"\n]*)")
 _SYSTEM_FOLDERS = ("/bin/", "/dev/", "/proc/", "/sys/", "/usr/")

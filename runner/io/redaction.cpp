@@ -21,7 +21,8 @@ std::string_view leading_name(std::string_view text) { return text.substr(0, tex
 
 bool has_private_value(std::string_view name) {
   constexpr std::size_t kLongestName = 100;  // std::regex recurses for each character
-  static const std::regex pattern(std::string(kSecretNamesText) + "|(^|[-_.])(host(name)?|addr(ess)?)$", std::regex::icase);
+  static const std::regex pattern(std::string(kSecretNamesText) + "|(^|[-_.])(host(name)?|addr(ess)?)$",
+                                  std::regex::icase);
   return name.size() <= kLongestName && std::regex_search(name.begin(), name.end(), pattern);
 }
 

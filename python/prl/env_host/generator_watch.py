@@ -93,7 +93,9 @@ class GeneratorWatch:
             if not (shared or is_unseeded(generator)) or not self._has_drawn(generator):
                 continue
             if shared:
-                fault = "which belongs to no instance and gets no seed from prl, so instances may play the same episodes"
+                fault = (
+                    "which belongs to no instance and gets no seed from prl, so instances may play the same episodes"
+                )
             else:
                 fault = "whose seed does not come from --seed, so a run may not repeat"
             name = self._name_of(generator, with_spaces=True)
