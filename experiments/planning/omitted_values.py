@@ -28,6 +28,8 @@ def tagging() -> Redaction:
 
 def path_from(folder: Path, target: Path) -> str:
     """The relative path, or a tag if that would spell out where the target lies."""
+    folder = folder.absolute()
+    target = target.absolute()
     common = Path(os.path.commonpath([folder, target]))
     is_near = len(common.parts) > 2 and not Path.home().parent.is_relative_to(common)
     return os.path.relpath(target, folder) if is_near or common in (folder, target) else tag(str(target))

@@ -50,7 +50,7 @@ class _AdvanceWithModule:
 
 
 def load_policy(memory: int, rows: range, module: tuple[int, Callable[[], None]] | None) -> Callable[[], int] | None:
-    """A function that chooses the next actions of `rows` and returns 0 once the request is done, or None if loading fails.
+    """A function that chooses the next actions of `rows`, or None if loading fails. It returns 0 after the last step.
 
     `module` is the shared memory and the inference of a user's network.
     """

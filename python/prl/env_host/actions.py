@@ -27,7 +27,7 @@ class SharedBox(spaces.Box):
     def __init__(self, boxes: Sequence[Any]) -> None:
         low = min(float(box.low.min()) for box in boxes)
         high = max(float(box.high.max()) for box in boxes)
-        super().__init__(low, high, (max(box.low.size for box in boxes),))
+        super().__init__(low, high, (max(box.low.size for box in boxes),), np.float32)
         self.agent_bounds = [pair for box in boxes for pair in zip(box.low.ravel().tolist(), box.high.ravel().tolist())]
 
 

@@ -26,7 +26,7 @@ module_generators: dict[Any, int] = {}
 
 
 def find_module_generators() -> dict[Any, int]:
-    """PyTorch's global generator and the seeded ones that gc.freeze() has not set aside, each with a number of its own."""
+    """PyTorch's global generator and the seeded ones that gc.freeze() has not set aside, each with a number."""
     found = {}
     for each in gc.get_objects():
         if type(each) is random.Random and each not in unseeded_generators.python_generators:

@@ -14,7 +14,7 @@ _ALL_ROWS = slice(None)
 
 
 class Shape(NamedTuple):
-    count: int  # environments; the other sizes are per environment
+    environments: int  # the other sizes are per environment
     observation_size: int
     action_size: int
     infos: int = 0
