@@ -34,6 +34,7 @@ struct ActionBounds {
 // The bounds of every action. Agents with unequal action spaces add their own to those that they share.
 std::vector<ActionBounds> bounds_of_actions(const EnvironmentInfo& environment) {
   std::vector<ActionBounds> bounds;
+  bounds.reserve(environment.action_low.size());
   for (std::size_t i = 0; i < environment.action_low.size(); ++i) {
     bounds.push_back({static_cast<double>(environment.action_low[i]), static_cast<double>(environment.action_high[i])});
   }

@@ -18,7 +18,7 @@ RulePreset preset_named(std::string_view name, const std::vector<RulePreset>& pr
     if (preset.name == name) return preset;
     names.emplace_back(preset.name);
   }
-  throw UsageError(unknown_name("--preset", std::string(name), names));
+  throw UsageError(unknown_name("--preset", name, names));
 }
 
 // The preset of the checkpoint that the run starts from, or "" if it has none of this algorithm.
@@ -87,7 +87,7 @@ RulePreset choose_preset(const TrainOptions& typed, const TrainOptions& options,
 void fit_default_sizes(const TrainOptions& options, RulePreset& preset, RunConfiguration& configuration) {
   RunConfiguration& c = configuration;
   // Validation refuses counts beyond these.
-  constexpr int kMostShared = 1 << 24;
+  constexpr int kMostShared = 16'777'216;
   const auto can_share = [](int count) { return count >= 1 && count <= kMostShared; };
   if (!is_default_preset(preset.name) || !can_share(c.workers) || !can_share(c.environments)) return;
   const bool needs_equal_shares = c.agreement != Agreement::kNone || c.free_running();

@@ -473,6 +473,8 @@ TEST_CASE("The gradients of IPPO and MAPPO are autograd's, with masked actions a
     const Tensor other = all.select(1, 1 - agent).narrow(0, 0, taken + 1).narrow(1, 0, 3);
     const Tensor values = values_of(theta, owned.layout(), central ? torch::cat({x, other}, 1) : x);
     const Tensor targets = own.select(1, 7) + 0.5 * values.detach() * own.select(1, 8).ne(kTerminated);
+    // What an agent is paid after it has left counts for its last step.
+    targets[taken] += all.select(1, agent).select(1, 7).narrow(0, taken + 1, kSteps - taken).sum();
     const Tensor errors = targets.narrow(0, 1, taken) - values.narrow(0, 0, taken);
     Distribution policy(theta, owned.layout(), x.narrow(0, 0, taken));
     policy.heads = policy.heads.masked_fill(own.narrow(0, 0, taken).narrow(1, 3, 4).eq(0), -1e30);

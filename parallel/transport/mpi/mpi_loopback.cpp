@@ -77,10 +77,10 @@ bool job_has_one_host() {
 }
 
 void preload_loopback_library() {
-  static const std::string kLibrary = open_loopback_library();
-  if (kLibrary.empty()) return;
+  static const std::string library = open_loopback_library();
+  if (library.empty()) return;
   const std::string others = text_of_variable("LD_PRELOAD");
-  ::setenv("LD_PRELOAD", (others.empty() ? kLibrary : others + ":" + kLibrary).c_str(), 1);
+  ::setenv("LD_PRELOAD", (others.empty() ? library : others + ":" + library).c_str(), 1);
 }
 
 LoopbackStart::LoopbackStart() {

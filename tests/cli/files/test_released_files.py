@@ -211,7 +211,7 @@ def test_advice_opens_and_is_shown():
 @pytest.mark.parametrize(("release", "env"), [("1ba96ee3", "CartPole-v1"), ("c4ebf77b", "gym:CartPole-v1")])
 def test_a_profile_opens_and_has_no_field_that_a_new_one_lacks(tmp_path, release, env):
     old = prl.load_record(RELEASED.with_name(release) / "profile.json")
-    new = json.loads(run(["profile", "--env", env], tmp_path).output)
+    new = json.loads(run(["profile", "--env", env, "--replay-check", "true"], tmp_path).output)
     assert {field for field in fields(old) if ".machine" not in field} <= fields(new)
     assert old.get("replay_check") in (None, new.get("replay_check"))
 
