@@ -9,6 +9,7 @@
 #include "runner/config/module_tensors.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/io/policy_file.hpp"
+#include "runner/io/saved_arguments.hpp"
 #include "runner/process/interrupt.hpp"
 
 namespace prl {
@@ -33,7 +34,7 @@ bool same_network(const NetworkSpec& a, const NetworkSpec& b) {
 
 Policy initial_policy(const RunConfiguration& c) {
   Policy policy = load_policy(c.initial_policy);
-  if (!same_environment(policy.environment, c.environment) ||
+  if (!is_saved_callable(policy.environment, c.environment) ||
       policy.rescaled_actions != c.environment_options.rescale_actions || policy.action_values == samples_actions(c) ||
       !same_network(policy.network, c.network)) {
     throw UsageError(

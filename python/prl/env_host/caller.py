@@ -224,7 +224,8 @@ def adopt() -> None:
         return
     if _Importer not in sys.meta_path:
         sys.meta_path.insert(sys.meta_path.index(PathFinder), _Importer)
-    kind, *module_names, _ = _read()["env"].split(":")
+    kind, _, source = _read()["env"].partition(":")
+    module_name = source.rpartition(":")[0]
     with _importing():
-        if kind == "gym" and module_names:
-            importlib.import_module(module_names[0])  # it registers the environment
+        if kind == "gym" and module_name:
+            importlib.import_module(module_name)  # it registers the environment

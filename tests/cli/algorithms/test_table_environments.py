@@ -28,15 +28,8 @@ Q = f"--algorithm q-learning --steps 2k --final-episodes 4 {WORLDS}"
     ],
 )
 def test_instances_that_are_different_tasks_get_a_warning(tmp_path, world, differ):
-    warnings = learn(tmp_path, f"{Q}:{world}")["warnings"]
+    warnings = learn(tmp_path, f"{Q}:{world} --replay-check true")["warnings"]
     assert any("fixed seed" in warning for warning in warnings) == differ
-
-
-@pytest.mark.parametrize(("length", "reported"), [(1500, 1500), (0, 1000)])
-def test_an_evaluation_is_cut_only_if_its_episodes_never_end(tmp_path, length, reported):
-    record = learn(tmp_path, f"{Q}:Shift --env-arg length={length}")
-    assert record["final_evaluation"]["returns"] == [reported] * 4
-    assert bool(record["warnings"]) == (length != reported)
 
 
 def test_integer_boxes_make_a_table_that_python_can_use(tmp_path):

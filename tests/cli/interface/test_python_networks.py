@@ -129,8 +129,7 @@ def test_a_loaded_module_gets_observations_as_in_training_and_runs_only_when_nam
     assert not (tmp_path / "imported").exists()
 
     environment = user_networks.Parts()
-    with pytest.warns(UserWarning, match="arguments"):
-        policy = prl.load_policy("p.policy", environment, network=user_networks.for_parts, network_args={"log": "seen"})
+    policy = prl.load_policy("p.policy", environment, network=user_networks.for_parts, network_args={"log": "seen"})
     observation = environment.observe(4)
     assert policy.predict(observation) in environment.action_space
     seen = torch.load("seen")

@@ -87,9 +87,8 @@ def test_the_returns_are_those_of_one_thread(tmp_path, options):
 
 
 def test_each_python_instance_keeps_its_episodes_and_its_process(tmp_path):
-    record = train(
-        tmp_path, environment(tmp_path, "Counting"), THREADS, "--envs 8 --final-episodes 10 --log-info steps"
-    )
+    options = "--envs 8 --final-episodes 10 --log-info steps --instances-per-process 4"
+    record = train(tmp_path, environment(tmp_path, "Counting"), THREADS, options)
     assert record["final_evaluation"]["returns"] == [901, 1002, 1103, 1204, 1301, 1402, 1503, 1604, 905, 1006]
     assert record["final_evaluation"]["info"] == {"steps": 3.1}
 
@@ -108,7 +107,7 @@ def test_the_parallel_long_trainings_divide_their_python_evaluation(tmp_path):
     for cell in cells:
         names = ("evaluation-episodes", "evaluation-instances")
         options = " ".join(f"--{name} {value}" for name, value in cell.options if name in names)
-        options += " --envs 16 --evaluate-every 1 --final-episodes 4"
+        options += " --envs 16 --evaluate-every 1 --final-episodes 4 --instances-per-process 8"
         record = train(tmp_path, environment(tmp_path, "Counting"), THREADS, options)
         # Each of two interpreters took two steps in the first evaluation, and two in the final one.
         assert [value % 100 for value in record["final_evaluation"]["returns"]] == [3, 4, 3, 4]
