@@ -116,6 +116,8 @@ def interpreters_start_as_marked(request, monkeypatch):
     if mark and mark.args[0]:
         program = request.getfixturevalue(f"python_with_{mark.args[0]}")
         monkeypatch.setenv("PRL_PYTHON", str(program))
+        if mark.kwargs.get("shared"):
+            monkeypatch.setenv("SHARE_INTERPRETER", "1")
 
 
 def pytest_collection_finish():
@@ -133,7 +135,7 @@ def pytest_configure(config):
 
         config.pluginmanager.register(ProgressLog(path, is_xdist_worker=hasattr(config, "workerinput")))
     meaning = "prl's interpreters are forked from one with 'gymnasium' or 'torch', or start anew with None"
-    config.addinivalue_line("markers", f"preloaded(library): {meaning}")
+    config.addinivalue_line("markers", f"preloaded(library, shared=False): {meaning}")
 
 
 @pytest.fixture(scope="session")

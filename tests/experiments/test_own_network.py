@@ -38,7 +38,7 @@ cells = {{ serial = {{}}, threads = {{ collect = "threads", workers = 2 }} }}
 IDENTICAL = "bitwise identical"
 
 
-@pytest.mark.preloaded("torch")
+@pytest.mark.preloaded("torch", shared=True)
 def test_a_page_names_the_module_and_calls_it_exact_only_if_its_record_does(tmp_path, monkeypatch):
     pytest.importorskip("torch")
     (tmp_path / "secret").mkdir()

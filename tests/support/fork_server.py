@@ -85,6 +85,8 @@ def _answer(connection: socket.socket, started_with: str) -> None:
     os.chdir(folder)
     os.environ.clear()
     os.environ.update(variables)
+    if "SHARE_INTERPRETER" in variables and "--instances-per-process=0" in arguments:
+        arguments = ["--hosting=shared" if word == "--hosting=forked" else word for word in arguments]
     sys.argv = ["-c", *arguments]
     signal.signal(signal.SIGCHLD, signal.SIG_DFL)
     fork = multiprocessing.get_context("fork").Process(target=_run_code, args=(descriptors, code))

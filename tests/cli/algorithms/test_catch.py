@@ -3,7 +3,7 @@
 import pytest
 from program import ROOT, read_json, run
 
-pytestmark = pytest.mark.preloaded("gymnasium")
+pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 
 
 # The steps were chosen by trial. With half as many, PPO and DQN miss the optimum in some seeds.

@@ -11,7 +11,7 @@ from torch import nn
 
 import prl
 
-pytestmark = pytest.mark.preloaded("gymnasium")
+pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 
 ENVIRONMENTS = f"py:{ROOT}/tests/support/image_envs.py"
 

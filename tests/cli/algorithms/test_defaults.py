@@ -6,7 +6,7 @@ from program import ROOT, expect_usage_error, read_json, run
 
 import prl
 
-pytestmark = pytest.mark.preloaded("gymnasium")
+pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 
 ENVS = f"--env py:{ROOT}/tests/support/unscaled_envs.py"
 UNSCALED = "--env-arg level=700 --env-arg price=2000"

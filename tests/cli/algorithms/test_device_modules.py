@@ -84,7 +84,7 @@ def test_dqn_uploads_a_module_s_weights_once_an_update(tmp_path, python):
     assert updates <= uploads.count(4 * count) < 1.5 * updates
 
 
-@pytest.mark.preloaded("torch")
+@pytest.mark.preloaded("torch", shared=True)
 def test_an_interpreter_whose_torch_has_no_gpu_says_so(tmp_path):
     torch_folder()
     words = f"train --network py:{ROOT}/tests/support/user_networks.py:mlp --device cuda {SMALL}".split()

@@ -6,7 +6,7 @@ import pytest
 from program import ROOT, read_json, run
 from record_schema import faults_of
 
-pytestmark = pytest.mark.preloaded("torch")
+pytestmark = pytest.mark.preloaded("torch", shared=True)
 
 RELEASED = ROOT / "tests/released/fe86b803"
 SMALL = "--preset stable --envs 4 --steps-per-round 64 --minibatch 32 --epochs 1 --evaluate-every 0 --final-episodes 2"

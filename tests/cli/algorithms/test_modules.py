@@ -12,7 +12,7 @@ import user_networks
 from program import ROOT, read_json, run
 from record_schema import faults_of
 
-pytestmark = pytest.mark.preloaded("torch")
+pytestmark = pytest.mark.preloaded("torch", shared=True)
 
 SOURCE = f"py:{ROOT}/tests/support/user_networks.py"
 SMALL = "--env CartPole-v1 --envs 6 --steps-per-round 96 --rounds 3 --progress none"

@@ -5,7 +5,7 @@ import pytest
 from mpe2 import simple_spread_v4
 from program import ROOT, digest, read_json, run, train
 
-pytestmark = pytest.mark.preloaded("gymnasium")
+pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 
 WORLDS = f"py:{ROOT}/tests/support/user_worlds.py"
 LEAVERS = f"--env {WORLDS}:Leavers"

@@ -5,7 +5,7 @@ import pytest
 from program import read_json, run, train
 from workloads import ASYNCHRONOUS, NORMALISE, OTHERS, PROCESSES, THREADS, evaluated, read_policy, user_env
 
-pytestmark = pytest.mark.preloaded("gymnasium")
+pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 
 CODECS = [f"{PROCESSES} --agreement all-reduce --codec {codec}" for codec in ("int8", "power-sgd:1")]
 

@@ -16,7 +16,7 @@ def test_the_tuned_preset_solves(tmp_path: Path, environment: str, steps: int, s
 
 
 @pytest.mark.parametrize("algorithm", ["a2c", "trpo", "sac"])
-@pytest.mark.preloaded("gymnasium")
+@pytest.mark.preloaded("gymnasium", shared=True)
 def test_continuous_lunar_lander_gets_its_own_entry_of_the_zoo(tmp_path, algorithm):
     pytest.importorskip("Box2D")
     settings = []

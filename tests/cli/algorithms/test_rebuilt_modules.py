@@ -13,7 +13,7 @@ import prl
 from prl.policy_file import read_policy_file
 from prl.stored_module import state_dict_of
 
-pytestmark = [pytest.mark.preloaded("torch"), pytest.mark.usefixtures("one_torch_thread")]
+pytestmark = [pytest.mark.preloaded("torch", shared=True), pytest.mark.usefixtures("one_torch_thread")]
 
 NETWORK = f"--network py:{ROOT}/tests/support/checked_networks.py:make"
 TRAIN = "train --env CartPole-v1 --envs 2 --steps-per-round 32 --minibatch 32 --epochs 1 --rounds 2 --progress none"

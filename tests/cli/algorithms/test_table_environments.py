@@ -11,7 +11,7 @@ import prl
 from prl.env_host.errors import ContractError
 from prl.env_host.states import count_states
 
-pytestmark = pytest.mark.preloaded("gymnasium")
+pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 WORLDS = f"--env py:{tutorial_worlds.__file__}"
 Q = f"--algorithm q-learning --steps 2k --final-episodes 4 {WORLDS}"
 

@@ -11,7 +11,7 @@ from record_schema import faults_of
 
 import prl
 
-pytestmark = pytest.mark.preloaded("gymnasium")
+pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 WORLDS = f"py:{discrete_worlds.__file__}"
 BOTH = pytest.mark.parametrize("algorithm", ["q-learning", "sarsa"])
 

@@ -7,7 +7,7 @@ from workloads import read_policy
 
 from prl.advice.answer import text
 
-pytestmark = pytest.mark.preloaded("gymnasium")
+pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 
 NOISE = f"--env py:{ROOT}/tests/support/image_envs.py:Noise"
 SHORT = f"{NOISE} --envs 4 --steps-per-round 40 --steps 120"

@@ -10,7 +10,7 @@ from workloads import FREE, MPI, PROCESSES, THREADS, evaluated, training_words
 
 import prl
 
-pytestmark = pytest.mark.preloaded("gymnasium")
+pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 
 
 def typed(name, **arguments):

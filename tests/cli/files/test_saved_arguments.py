@@ -6,7 +6,7 @@ import pytest
 from program import ROOT, read_json, run, train
 from workloads import evaluated, training_words
 
-pytestmark = pytest.mark.preloaded("gymnasium")
+pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 
 ENV = f"--env py:{ROOT}/tests/support/saved_envs.py:Counted"
 PRIVATE = (

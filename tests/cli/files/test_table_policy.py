@@ -57,7 +57,7 @@ def test_a_record_without_returns_is_plotted_by_its_error(tmp_path):
     assert plot.main([str(tmp_path / "run.json"), "--output", str(tmp_path / "plot.svg")]) == 0
 
 
-@pytest.mark.preloaded("gymnasium")
+@pytest.mark.preloaded("gymnasium", shared=True)
 def test_python_and_the_export_take_the_best_legal_action(tmp_path, capsys):
     world = f"--env py:{discrete_worlds.__file__}:Maze --env-arg layout=nested"
     record_of(tmp_path, f"train --algorithm sarsa {world} --steps 1k --final-episodes 0 --save-policy q")

@@ -13,7 +13,7 @@ from program import PRL, ROOT, expect_usage_error, read_json, run, train
 
 import prl
 
-pytestmark = pytest.mark.preloaded("gymnasium")
+pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 
 SOURCE = f"py:{ROOT}/tests/support/drawn_envs.py"
 PANEL = f"--env {SOURCE}:Panel --rounds 1"

@@ -84,7 +84,7 @@ def test_what_only_prl_can_do_is_refused(tmp_path, options):
     expect_usage_error(run(["advise", "--for", "sb3", *options.split()], tmp_path), options.split()[0])
 
 
-@pytest.mark.preloaded("gymnasium")
+@pytest.mark.preloaded("gymnasium", shared=True)
 def test_a_class_of_the_callers_own_trains_and_gets_advice(monkeypatch):
     import gymnasium
 

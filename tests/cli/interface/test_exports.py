@@ -17,7 +17,7 @@ from prl import export
 from prl.env_host.network.spaces import observation_space_of
 from prl.policy_file import read_policy
 
-pytestmark = [pytest.mark.preloaded("torch"), pytest.mark.usefixtures("one_torch_thread")]
+pytestmark = [pytest.mark.preloaded("torch", shared=True), pytest.mark.usefixtures("one_torch_thread")]
 
 NETWORKS = f"py:{ROOT}/tests/support/entry_networks.py"
 NORMALISED = "--normalise-observations true"

@@ -17,7 +17,7 @@ from safetensors.torch import load_file
 
 import prl
 
-pytestmark = pytest.mark.preloaded("torch")
+pytestmark = pytest.mark.preloaded("torch", shared=True)
 
 SUPPORT = f"py:{ROOT}/tests/support"
 SMALL = {"envs": 4, "steps_per_round": 64, "rounds": 3}

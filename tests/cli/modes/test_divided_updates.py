@@ -4,7 +4,7 @@ import pytest
 from program import ROOT, digest, expect_usage_error, read_json, run, train
 from record_schema import faults_of
 
-pytestmark = pytest.mark.preloaded("gymnasium")
+pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 
 # The updates are large enough for 16 threads, and hardly any size is a multiple of the threads or of a register.
 ROUNDS = "--envs 7 --steps-per-round 1211 --rounds 2"

@@ -9,7 +9,7 @@ import pytest
 from program import ROOT, Program, expect_usage_error, read_json, run, small, train
 from workloads import NORMALISE
 
-pytestmark = pytest.mark.preloaded("gymnasium")
+pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 
 ROTATION = "--schedule async --order round-robin"
 RUN = f"{ROTATION} --workers 4 --rounds 12 --anneal-learning-rate true --evaluate-every 5 --evaluation-episodes 2"

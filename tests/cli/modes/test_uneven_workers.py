@@ -6,7 +6,7 @@ from program import ROOT, Program, read_json, run, small
 from program import train_with_first_preset as train
 from workloads import MPI, PROCESSES, THREADS, read_policy
 
-pytestmark = pytest.mark.preloaded("gymnasium")
+pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 
 UNEVEN = f"--replay-check false --env py:{ROOT}/tests/support/uneven_envs.py"
 ASYNC = "--schedule async"
