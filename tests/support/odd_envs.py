@@ -223,13 +223,3 @@ class ManyBounds(Sum):
         super().__init__()
         bounds = np.linspace(1, 2, 5000, dtype=np.float32)
         self.action_space = spaces.Box(-bounds, bounds)
-
-
-class Curriculum(Sum):
-    """Counts the episodes of all its instances together."""
-
-    episodes = 0
-
-    def reset(self, **how):
-        Curriculum.episodes += 1
-        return super().reset(**how)

@@ -27,6 +27,8 @@ from prl.env_host.shared_batch import LAST_STEP, RESET, STEP, TERMINATED, TRUNCA
 from prl.env_host.world import World, scalar_reward
 
 LARGEST_SIZE, LARGEST_INT = inspection.LARGEST_SIZE, inspection.LARGEST_INT
+# The library's steps bypass PrecisionWatch and EarlierInfoWatch, so Python takes this many first if either is needed.
+_WATCHED_STEPS = 1000
 OLD_API = f"that is the old Gym API, which Shimmy's GymV21CompatibilityV0 wrapper converts; or {WRAP}"
 
 _TRUNCATED_OUTSIDE = (
@@ -138,10 +140,11 @@ class Batch:
         """Carries out the shared commands, and repeats that for as long as again() returns true."""
         # The library steps every environment, and seeds none.
         step_all = self._native_step_all if min(shared.commands) >= STEP else None
+        watched_steps = _WATCHED_STEPS if self._has_float64_vectors or self._info_keys else 0
         while True:
             self._steps += 1
             try:
-                if step_all is None:
+                if step_all is None or self._steps <= watched_steps:
                     self._run_commands(shared)
                 elif self._choice_list:
                     step_all(self._seeded, self._choice_list, True, self._result_taker, self._reset_taker)

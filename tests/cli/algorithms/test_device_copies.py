@@ -40,7 +40,7 @@ def test_an_update_copies_its_weights_and_each_shards_gradient_once(tmp_path, op
 
 @pytest.mark.parametrize(("replay", "of_an_update"), [("uniform", 1), ("prioritised", 2)])
 def test_dqn_sends_only_its_batches_and_fetches_only_priorities_between_updates(tmp_path, replay, of_an_update):
-    options = f"--algorithm dqn --replay {replay} --tau 0.1 --target-interval 1"
+    options = f"--algorithm dqn --preset tuned --replay {replay} --tau 0.1 --target-interval 1"
     copies, record = copies_of_second_round(tmp_path, options)
     # The weights and the sum of the losses come back once a round.
     assert copies <= of_an_update * ROUND_STEPS // 4 + 2

@@ -91,7 +91,12 @@ def test_device_cuda_learns_what_the_cpu_learns(tmp_path, options, learner):
 
 
 @pytest.mark.parametrize(
-    "options", [f"--env CartPole-v1 {ANNEALED}", "--algorithm a2c", f"--algorithm vtrace {TRUNCATED}"]
+    "options",
+    [
+        f"--env CartPole-v1 --preset d4 {ANNEALED}",
+        "--algorithm a2c --preset tuned",
+        f"--algorithm vtrace --preset tuned {TRUNCATED}",
+    ],
 )
 def test_libtorch_learns_on_the_kernels_memory_what_the_cpu_learns(tmp_path, options):
     expected = train(tmp_path, options, RUN, "--hidden 64,64 --save-policy cpu")

@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 import pytest
 from numpy.typing import NDArray
-from program import ENVIRONMENTS, ROUND_STEPS, train
+from program import ENVIRONMENTS, ROUND_STEPS, train_with_first_preset
 from record_schema import faults_of
 
 LEARNING_RATE = 1e-3
@@ -16,7 +16,7 @@ LEARNING_RATE = 1e-3
 
 def trained(folder: Path, learner: str, options: str) -> tuple[dict[str, Any], NDArray[np.float32]]:
     """The record, and the parameters of the saved policy."""
-    record = train(
+    record = train_with_first_preset(
         folder,
         f"--collect gpu --gpu-kernels host --gpu-learner {learner} --hidden 64,64 --learning-rate {LEARNING_RATE}",
         f"--save-policy policy {options}",

@@ -106,7 +106,7 @@ def test_a_late_drift_fails_the_run_and_keeps_its_weights(tmp_path, errors_of):
 
 
 def test_a_new_run_freezes_and_releases_layers(errors_of):
-    common = f"{TRAIN} {NETWORK} --env Pendulum-v1 --normalise-observations true --network-arg layer=kept"
+    common = f"{TRAIN} {NETWORK} --env Pendulum-v1 --preset d4 --normalise-observations true --network-arg layer=kept"
     errors_of(common, "--network-arg frozen=body --initial-log-std -1 --save-policy first")
     assert errors_of(common, "--network-arg frozen=value --initial-policy first --lr 1e-5 --save-policy second") == ""
     first, second = read_policy_file("first"), read_policy_file("second")

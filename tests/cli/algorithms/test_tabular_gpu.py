@@ -44,6 +44,7 @@ def test_the_default_agents_approach_the_optimum_and_stop_there(tmp_path):
 
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_run_on_the_stand_in_resumes_from_its_checkpoint_alone(tmp_path, kind):
+    kind += " --preset basic"  # whose epsilon does not depend on --steps
     learn(tmp_path, kind, "--env Taxi-v4 --collect gpu --steps 20000 --checkpoint saved", program=STAND_IN)
     resumed = learn(tmp_path, "--resume saved --steps 50000", program=STAND_IN)
     assert what_is_learned(resumed) == what_is_learned(learn(tmp_path, kind, HOST, "--env Taxi-v4 --steps 50000"))

@@ -60,6 +60,7 @@ def test_a_step_of_pong_crosses_as_bytes(tmp_path):
 def test_rewards_are_clipped_for_learning_and_scores_are_raw(tmp_path):
     """Asterix pays 50 at a time."""
     problem = "--env ALE/Asterix-v5 --algorithm a2c --envs 1 --steps-per-round 400 --rounds 1 --max-episode-steps 200"
+    problem += " --preset atari"  # the default normalises rewards that are not clipped
     clipped, raw = (train(tmp_path, problem, more) for more in ("", "--env-arg reward_clipping=false"))
     (point,) = clipped["curve"]
     assert point["training_return"] == raw["curve"][0]["training_return"] >= 25

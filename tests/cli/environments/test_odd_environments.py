@@ -85,9 +85,9 @@ def test_no_two_instances_have_one_worker_index(tmp_path, mode):
     assert train(tmp_path, odd_env("Listener"), mode, "--rounds 1 --final-episodes 2")["final_evaluation"]["returns"]
 
 
-@pytest.mark.parametrize("module", ["numpy", "random"])
-def test_global_draws_in_step_do_not_depend_on_the_workers(tmp_path, module):
-    options = odd_env("Noisy", module=module), "--rounds 1"
+@pytest.mark.parametrize(("module", "begin"), [("numpy", 1), ("random", 1), ("numpy", 20)])
+def test_global_draws_in_step_do_not_depend_on_the_workers(tmp_path, module, begin):
+    options = odd_env("Noisy", module=module, begin=begin), "--rounds 1"
     assert digest(tmp_path, *options) == digest(tmp_path, *options, PROCESSES)
 
 
@@ -135,6 +135,9 @@ def test_a_simulator_that_allows_one_instance_in_a_process_is_trained_and_evalua
     assert first["parameters_digest"] == second["parameters_digest"]
     assert len(evaluated(tmp_path, environment, "--episodes 3")) == 3
     outcome = run(["evaluate", "run.policy", *environment.split(), "--instances-per-process", "2"], tmp_path)
+    # An evaluation falls back on a process for each instance, and a training cannot.
+    assert outcome.status == 0 and "already running" in outcome.errors
+    outcome = run(training_words(*options, "--instances-per-process 2"), tmp_path)
     assert outcome.status == 1 and "already running" in outcome.errors
 
 

@@ -98,12 +98,14 @@ def test_arguments_keep_their_types_and_the_command_line_has_the_last_word(tmp_p
 
 
 @pytest.mark.preloaded(None)
-def test_each_worker_has_an_interpreter_and_every_environment_is_closed(tmp_path):
-    train(tmp_path, user_env(tmp_path, "Witness"), THREADS, "--rounds 2 --evaluate-every 1 --evaluation-episodes 3")
+@pytest.mark.parametrize(("option", "counts"), [("", [1] * 12), ("--instances-per-process 8", [1, 3, 4, 4])])
+def test_each_worker_has_an_interpreter_and_every_environment_is_closed(tmp_path, option, counts):
+    options = THREADS, option, "--rounds 2 --evaluate-every 1 --evaluation-episodes 3"
+    train(tmp_path, user_env(tmp_path, "Witness"), *options)
     made, closed = (sorted((tmp_path / name).read_text().split()) for name in ("made", "closed"))
     assert made == closed
     # One environment to read the spaces, three for both evaluations, and four in each worker.
-    assert sorted(made.count(process) for process in set(made)) == [1, 3, 4, 4]
+    assert sorted(made.count(process) for process in set(made)) == counts
 
 
 @pytest.mark.preloaded(None)

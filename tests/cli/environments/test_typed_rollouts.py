@@ -122,14 +122,17 @@ def test_dqn_replays_a_dict_with_images(tmp_path):
 
 def test_a_small_image_of_symbols_is_flattened(tmp_path):
     environment, observation = typed("Recall", side=5), typed_envs.Recall(5).reset(seed=1)[0]
-    assert train(tmp_path, environment, "--rounds 1 --save-policy run.policy")["configuration"]["preset"] == "symbols"
+    normalised = "--normalise-observations true --normalise-rewards true"
+    expected = digest(tmp_path, environment, "--rounds 1 --preset symbols", normalised)
+    assert digest(tmp_path, environment, "--rounds 1 --save-policy run.policy") == expected
     policy = prl.load_policy(tmp_path / "run.policy")
     assert "image_shape" not in policy.header and evaluated(tmp_path, environment, "--episodes 1")
     assert np.array_equal(policy.outputs(observation), policy.outputs(observation.ravel()))
-    assert train(tmp_path, environment, "--rounds 1 --images all")["configuration"]["preset"] == "atari"
+    as_image = environment, "--rounds 1 --images all"
+    assert digest(tmp_path, *as_image) == digest(tmp_path, *as_image, "--preset atari --normalise-rewards true")
 
 
-@pytest.mark.parametrize("algorithm", ["ppo", "a2c", "vtrace"])
+@pytest.mark.parametrize("algorithm", ["ppo", "a2c --preset tuned", "vtrace --preset tuned"])
 def test_an_lstm_remembers_across_rounds(tmp_path, algorithm):
     # No rollout holds a whole episode of five steps.
     options = f"--algorithm {algorithm} --envs 32 --steps-per-round 128 --rounds 250 --learning-rate 0.003"
@@ -146,10 +149,13 @@ def test_a_recurrent_run_resumes_exactly(tmp_path, mode):
     assert digest(tmp_path, words, "--resume kept") == digest(tmp_path, words)
 
 
-@pytest.mark.parametrize("work", [TOGETHER, f"{CAMERAS} --ignore-keys speed"])
-def test_a_checkpoint_knows_what_the_network_takes(tmp_path, work):
+@pytest.mark.parametrize(
+    ("work", "environment"),
+    [(TOGETHER, typed("vector", of="Doors", where="observation")), (f"{CAMERAS} --ignore-keys speed", typed("Cameras"))],
+)
+def test_a_checkpoint_knows_what_the_network_takes(tmp_path, work, environment):
     train(tmp_path, work, "--stop-after 1 --checkpoint kept")
-    outcome = run(["train", "--resume", "kept", *work.split()[:2], "--record", "resumed.json"], tmp_path)
+    outcome = run(["train", "--resume", "kept", *environment.split(), "--record", "resumed.json"], tmp_path)
     assert outcome.status == 0, outcome.errors
     assert read_json(tmp_path / "resumed.json")["counts"]["rounds"] == 2
 

@@ -1,7 +1,7 @@
 """What keeps an environment from being learned is said once, with the remedy, and is in the record."""
 
 import pytest
-from program import read_json, run
+from program import ROOT, read_json, run
 from workloads import FREE, MPI, PROCESSES, odd_env, training_words
 
 pytestmark = pytest.mark.preloaded("gymnasium")
@@ -11,8 +11,6 @@ CASES = {
     "overflow": (odd_env("Sum", pay=1e18), "float32", None),
     "lost precision": (odd_env("Sum", offset=1.7e9) + " --normalise-observations true", "offset", None),
     "endless": (odd_env("Sum", length=0) + " --envs 1 --rounds 5", "--max-episode-steps", "--max-episode-steps 50"),
-    "late global draws": (odd_env("Noisy", begin=20), "np_random", None),
-    "shared variable": (odd_env("Curriculum"), "Curriculum.episodes", None),
     "dead agent stays": (odd_env("Herd", stays=True) + " --algorithm mappo", "env.agents", None),
     "missing info": (odd_env("Sum") + " --log-info nothing --final-episodes 1", "nothing", None),
     "no zoo entry": (odd_env("Sum", actions="plain") + " --algorithm sac --preset zoo", "defaults", "--preset fast"),
@@ -24,7 +22,7 @@ def warnings_of(folder, *options):
     assert outcome.status == 0, outcome.errors
     told = [line.removeprefix("prl: warning: ") for line in outcome.own_errors]
     recorded = [text for text in read_json(folder / "record.json")["warnings"] if "usable cores" not in text]
-    assert sorted(told) == sorted(recorded)
+    assert sorted(text.replace(f"{ROOT}/tests/support", "<omitted>") for text in told) == sorted(recorded)
     return told
 
 

@@ -77,6 +77,21 @@ def test_the_same_command_resumes_a_folder(tmp_path, name):
     assert not any(row["stale"] for row in estimates_in(folder).values())
     # Another build or CPU replaces every record by one with another name. Otherwise finished runs are not repeated.
     assert [path for path, content in first_seeds.items() if path.exists() and path.read_bytes() != content] == []
+    # The folder was written under an earlier default preset, so none of its records may stay beside the new ones.
+    assert {record["configuration"]["preset"] for record in new.values()} == {"default"}
+
+
+@pytest.mark.parametrize("name", COMMANDS)
+def test_a_study_that_names_its_earlier_preset_repeats_its_results(tmp_path, name):
+    folder = unpack(name, tmp_path)
+    (study,) = folder.glob("*.toml")
+    old = finished_runs(folder)
+    study.write_text(study.read_text().replace("options = { env = ", 'options = { preset = "d4", env = '))
+    outcome = run(COMMANDS[name].split(), tmp_path)
+    assert outcome.status == 0, outcome.errors
+
+    new = finished_runs(folder)
+    assert new.keys() == old.keys()
     for key, record in new.items():
         if not record["provenance"]["instruction_set"].startswith(("AVX2", "AVX-512", "NEON")):
             pytest.skip("the files were written with fused multiply-add, and results without it differ by rounding")

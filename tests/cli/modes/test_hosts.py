@@ -65,7 +65,7 @@ def test_a_small_second_host_is_oversubscribed(tmp_path: Path, monkeypatch: pyte
     pinned.chmod(0o755)
     record = two_hosts(tmp_path, *TRAINING, "--workers", "4", "--prl", str(pinned))
     assert record["oversubscribed"]
-    assert record["ranks"][3] == {"rank": 3, "host": "hostb", "cpus": [int(cpus[0])]}
+    assert record["ranks"][3] == {"rank": 3, "host": "host1", "cpus": [int(cpus[0])]}
 
 
 def test_weights_take_as_long_as_the_link_needs_for_them(tmp_path: Path) -> None:
