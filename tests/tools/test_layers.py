@@ -48,6 +48,15 @@ def test_a_folder_of_the_runner_includes_only_those_below(tmp_path, file, header
     assert (faults(tmp_path) == []) == allowed
 
 
+# Headers that were removed with their code. No manual showed them.
+REMOVED = {
+    "envs/external/step_timer.hpp",
+    "envs/runtime/scale_watch.hpp",
+    "runner/cli/blocking_interpreters.hpp",
+    "runner/trainers/sample_means.hpp",
+}
+
+
 @pytest.mark.parametrize("release", sorted(folder.name for folder in ROOT.glob("tests/released/*/")))
 def test_every_released_header_is_there_or_forwarded(tmp_path, release):
     script = tmp_path / "forward.cmake"
@@ -57,6 +66,8 @@ def test_every_released_header_is_there_or_forwarded(tmp_path, release):
     skip_without_commit(release)
     files = subprocess.check_output(["git", "ls-tree", "-r", "--name-only", release], cwd=ROOT, text=True)
     for name in re.findall(r"^(?:core|envs|device|algorithms|parallel|runner|benchmarks)/.*\.hpp$", files, re.M):
+        if name in REMOVED:
+            continue
         forwarded = tmp_path / "released" / name
         targets = re.findall('"(.*)"', forwarded.read_text()) if forwarded.exists() else [name]
         assert targets and all((ROOT / target).is_file() for target in targets), name

@@ -151,7 +151,10 @@ def test_a_recurrent_run_resumes_exactly(tmp_path, mode):
 
 @pytest.mark.parametrize(
     ("work", "environment"),
-    [(TOGETHER, typed("vector", of="Doors", where="observation")), (f"{CAMERAS} --ignore-keys speed", typed("Cameras"))],
+    [
+        (TOGETHER, typed("vector", of="Doors", where="observation")),
+        (f"{CAMERAS} --ignore-keys speed", typed("Cameras")),
+    ],
 )
 def test_a_checkpoint_knows_what_the_network_takes(tmp_path, work, environment):
     train(tmp_path, work, "--stop-after 1 --checkpoint kept")

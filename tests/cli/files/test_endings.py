@@ -47,7 +47,8 @@ def test_a_failing_environment_leaves_a_checkpoint_of_the_last_whole_round(tmp_p
 def test_a_huge_value_is_named_also_where_the_parameters_stay_finite(tmp_path, spike, mode):
     outcome = run(training_words(mode, odd_env("Sum", spike=spike, at=70), "--rounds 6"), tmp_path)
     assert f"{spike} of" in outcome.own_errors[-1] and "3e+38" in outcome.own_errors[-1]
-    assert evaluated(tmp_path, odd_env("Sum", actions="plain" if "sac" in mode else "shifted"), "--episodes 1")
+    environment = odd_env("Sum", actions="plain" if "sac" in mode else "shifted", spike=spike, at=0)
+    assert evaluated(tmp_path, environment, "--episodes 1")
 
 
 @pytest.mark.parametrize(
