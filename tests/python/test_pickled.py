@@ -72,9 +72,9 @@ def test_the_label_takes_less_memory_than_the_array():
 @pytest.mark.parametrize(("data", "warned"), [(bytes(10**7), True), (np.zeros((2, 5 * 10**6), bool), False)], ids="ab")
 def test_large_data_that_is_copied_gets_a_warning(tmp_path, monkeypatch, data, warned):
     monkeypatch.setattr(keyword_arguments, "spelled", lambda _, given: ([], given))
-    warnings = []
-    training._environment_arguments({"data": data}, str(tmp_path), {}, warnings)
-    assert bool(warnings) == warned
+    environment = {}
+    training._environment_arguments({"data": data}, str(tmp_path), environment)
+    assert ("PRL_EARLIER_WARNINGS" in environment) == warned
 
 
 SCRIPT = """

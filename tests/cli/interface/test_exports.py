@@ -168,6 +168,8 @@ def test_released_policies(exported, path):
     # Early files do not describe the bounds of their entries.
     parts = [{"low": 0, "high": 9, "dtype": "float32"} | part for part in policy.header.get("observation_parts", ())]
     space = observation_space_of(policy.header | {"observation_parts": parts})
+    if "table_states" in policy.header and not parts:  # a table on a built-in task
+        space = spaces.Discrete(policy.header["table_states"])
     space.seed(1)
     takes_mask = policy.header.get("masked") or policy.header.get("agents")
     mask = np.arange(policy.header["head_size"]) > 0 if takes_mask else None

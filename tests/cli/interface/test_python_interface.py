@@ -74,7 +74,8 @@ def test_released_policies_load(tmp_path, path):
 
 @pytest.mark.parametrize("actions", list(user_envs.ACTIONS))
 def test_with_an_environment_actions_are_members_of_its_space(tmp_path, actions):
-    train(tmp_path, f"--env {SUPPORT}/user_envs.py:Walk --env-arg actions={actions} --steps 256 --save-policy p.policy")
+    options = f"--env {SUPPORT}/user_envs.py:Walk --env-arg actions={actions} --steps 256 --save-policy p.policy"
+    train(tmp_path, options, "--rescale-actions false" * (actions == "box"))  # it has an infinite bound
     environment = user_envs.Walk(actions)
     assert prl.load_policy(tmp_path / "p.policy", environment).predict(np.ones(2)) in environment.action_space
     flat, batch = prl.load_policy(tmp_path / "p.policy"), np.random.default_rng(1).normal(size=(5, 2))
