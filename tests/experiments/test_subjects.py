@@ -59,7 +59,7 @@ def test_from_equal_weights_and_one_batch_its_update_is_that_of_preset_d4(tmp_pa
     one_round = "train --preset d4 --env py:logged.py:Logging --envs 1 --steps-per-round 64 --rounds 1 --save-policy"
     for words in ("before", "after --initial-policy before --seed 2"):
         (tmp_path / "logged.py.log").unlink(missing_ok=True)
-        assert run(f"{one_round} {words} --replay-check false".split(), tmp_path).status == 0
+        assert run(f"{one_round} {words} --rescale-actions false".split(), tmp_path).status == 0
     before, after = weights_of(tmp_path / "before"), weights_of(tmp_path / "after")
     steps = [json.loads(line) for line in (tmp_path / "logged.py.log").read_text().splitlines()]
     columns = (np.array(column, np.float32)[:, None] for column in zip(*steps, strict=True))
