@@ -85,7 +85,7 @@ def test_between_synchronisations_the_policy_is_the_workers_average(tmp_path, mo
     ],
 )
 def test_a_run_that_is_cut_short_saves_what_was_learned(tmp_path, mode, how):
-    options = "--algorithm a2c --envs 2 --steps-per-round 16"
+    options = "--algorithm a2c --preset tuned --envs 2 --steps-per-round 16"
     untrained = saved_parameters(tmp_path, f"{UNEVEN}:Shifted", options, "--rounds 1 --learning-rate 0")
     words = f"{UNEVEN}:Mishap --env-arg how={how} --env-arg at=200 {options} {mode} --agree-every 1000000".split()
     program = Program(["train", *small(words), *words, "--rounds", "1000000", "--save-policy", "run.policy"], tmp_path)
