@@ -108,6 +108,7 @@ def test_a_late_worker_explores_as_the_whole_run_does(tmp_path, mode):
 
 
 SLOW = "--step-cost wait:200us --slow-worker 1:1000 --envs 2 --steps-per-round 2 --rounds 400 --algorithm a2c"
+SLOW += " --preset default"
 
 
 @pytest.mark.parametrize("mode", [THREADS, f"{PROCESSES} --agreement hogwild", f"{MPI} --agreement gossip"])
@@ -140,19 +141,18 @@ def test_a_stale_last_merge_does_not_undo_the_policy(tmp_path, mode):
 
 
 @pytest.mark.parametrize(
-    ("mode", "warns"),
+    "mode",
     [
-        (f"{THREADS} --agreement server --agree-every 40", True),
-        (f"{MPI} --agreement gossip --agree-every 50 --stop-after 30", True),
-        (f"{PROCESSES} --agreement server --agree-every 40 --evaluate-every 2 --stop-at-return 0", True),
-        (f"{THREADS} --agreement server", False),
+        f"{THREADS} --agreement server --agree-every 40",
+        f"{MPI} --agreement gossip --agree-every 50 --stop-after 30",
+        f"{PROCESSES} --agreement server --agree-every 40 --evaluate-every 2 --stop-at-return 0",
+        f"{THREADS} --agreement server",
     ],
 )
-def test_averaged_variances_that_are_too_small_get_a_warning(tmp_path, mode, warns):
+def test_workers_that_rarely_synchronise_save_the_variance_of_all_samples(tmp_path, mode):
     size = "--envs 2 --steps-per-round 128 --rounds 40 --normalise-observations true"
     variance = saved_parameters(tmp_path, f"{UNEVEN}:Shifted", size, mode)[-2]
-    assert (variance < 20) == warns  # that of all samples is 26
-    assert any("--agree-every" in warning for warning in read_json(tmp_path / "record.json")["warnings"]) == warns
+    assert variance == pytest.approx(26, rel=0.05)
 
 
 def test_equal_shares_get_no_warning(tmp_path):
