@@ -91,9 +91,9 @@ def test_a_keyword_without_a_setting_passes_only_if_it_changes_nothing_that_is_l
 
 
 def test_clip_range_vf_holds_the_values_back(tmp_path):
-    free, wide, narrow = (digest(tmp_path, f"--clip_range_vf {value}") for value in ("None", "1e9", "0.01"))
+    free, wide, narrow = (digest(tmp_path, f"--epochs 4 --clip_range_vf {value}") for value in ("None", "1e9", "0.01"))
     assert narrow not in (free, wide)
-    assert narrow == digest(tmp_path, "--clip_range_vf 0.01 --clip-value true")
+    assert narrow == digest(tmp_path, "--epochs 4 --clip_range_vf 0.01 --clip-value true")
 
 
 def test_a_keyword_that_differs_from_a_resumed_checkpoint_is_refused(tmp_path):
