@@ -39,8 +39,12 @@ std::string_view preset_for_observations(const TrainOptions& options, std::strin
     if (!descriptor_of(default_setting(options.algorithm)).capabilities.images) return "";
     return name == kApexDefaultPreset ? "apex-atari" : "atari";
   }
-  if (options.algorithm != "ppo") return "";
-  if (std::get<std::optional<std::string>>(options.settings.at("recurrent")) == "lstm") return "lstm";
+  const bool is_actor_critic = options.algorithm == "a2c" || options.algorithm == "vtrace";
+  if (options.algorithm != "ppo" && !is_actor_critic) return "";
+  const bool is_recurrent = std::get<std::optional<std::string>>(options.settings.at("recurrent")) == "lstm";
+  // With the default's own settings, A2C and V-trace stayed at chance on a task that needs memory.
+  if (is_actor_critic) return is_recurrent ? "tuned" : "";
+  if (is_recurrent) return "lstm";
   const bool is_symbolic = environment.images_choice == "none" && options.base.environment_options.images == "auto";
   return is_symbolic ? "symbols" : "";
 }

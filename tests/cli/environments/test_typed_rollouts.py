@@ -132,7 +132,7 @@ def test_a_small_image_of_symbols_is_flattened(tmp_path):
     assert digest(tmp_path, *as_image) == digest(tmp_path, *as_image, "--preset atari --normalise-rewards true")
 
 
-@pytest.mark.parametrize("algorithm", ["ppo", "a2c --preset tuned", "vtrace --preset tuned"])
+@pytest.mark.parametrize("algorithm", ["ppo", "a2c", "vtrace"])
 def test_an_lstm_remembers_across_rounds(tmp_path, algorithm):
     # No rollout holds a whole episode of five steps.
     options = f"--algorithm {algorithm} --envs 32 --steps-per-round 128 --rounds 250 --learning-rate 0.003"
