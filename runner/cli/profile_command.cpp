@@ -19,6 +19,7 @@
 #include "runner/config/validation_parts.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/run_record.hpp"
+#include "runner/launch/gpu_placement.hpp"
 #include "runner/process/interrupt.hpp"
 
 namespace prl {
@@ -106,9 +107,8 @@ void write_profile(const std::string& text, const TrainOptions& options) {
 int run_profile(const TrainOptions& options, bool takes_steps) {
   DescribingInterpreter describing;
   RunConfiguration c = configure(options);
-  const NetworkLayout layout(c.network);
-  const auto policy = make_policy(layout, c.seed, 1);  // which fails if the device is missing
   if (!takes_steps) {
+    if (c.network.device == Device::kCuda) take_gpu(c);  // the first inference would find that it is missing
     const Json checked = {
         {"schema_version", 1}, {"kind", "profile"}, {"rounds", c.rounds}, {"configuration", configuration_json(c)}};
     write_profile(text_of(checked), options);
@@ -120,11 +120,13 @@ int run_profile(const TrainOptions& options, bool takes_steps) {
   const ReplayFindings replayed =
       check_replay(describing.release(), environment_of(c), c.environment_options, has_several, /*tries_spare=*/false);
   replayed.add_warnings_to(c.warnings);
+  const NetworkLayout layout(c.network);
   const EnvironmentEntry& environment = environment_of(c);
   AlignedBuffer<float> parameters(layout.parameter_count);
   initialise_parameters(layout, c.seed, parameters.span());
   const auto batch = environment.batches(
       {.layout = layout, .seed = c.seed, .step_cost = c.step_cost, .reset_cost = c.reset_cost})(0, 1);
+  const auto policy = make_policy(layout, c.seed, 1);
   AlignedBuffer<float> observation(area(1, c.network.step_observation_size()));
   AlignedBuffer<float> action(area(1, c.network.step_action_size()));
   const std::array<std::uint32_t, 1> number = {0};
