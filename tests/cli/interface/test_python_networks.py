@@ -121,7 +121,8 @@ def test_a_local_factory_trains_and_its_files_give_prls_own_actions(tmp_path):
 def test_a_loaded_module_gets_observations_as_in_training_and_runs_only_when_named(tmp_path):
     (tmp_path / "noted.py").write_text("open('imported', 'w').close()\nfrom user_networks import for_parts\n")
     (tmp_path / "user_networks.py").symlink_to(user_networks.__file__)
-    prl.train(env=user_networks.Parts, network="py:noted.py:for_parts", save_policy="p.policy", epochs=1, **SMALL)
+    unnormalised = {"preset": "d4", "epochs": 1, **SMALL}
+    prl.train(env=user_networks.Parts, network="py:noted.py:for_parts", save_policy="p.policy", **unnormalised)
     (tmp_path / "imported").unlink()
     with pytest.raises(prl.Error, match=r"noted\.py"):
         prl.load_policy("p.policy")
