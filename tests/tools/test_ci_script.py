@@ -53,7 +53,7 @@ def work_of(folder, *part):
     return tests, others
 
 
-def test_the_two_parts_together_and_the_plain_run_each_hold_every_test_once(tmp_path):
+def test_the_two_parts_together_and_the_plain_run_each_hold_every_group_of_tests_once(tmp_path):
     program_tests, program_commands = work_of(tmp_path, "program")
     report_tests, report_commands = work_of(tmp_path, "reports")
     plain_tests, plain_commands = work_of(tmp_path)
