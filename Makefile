@@ -143,10 +143,10 @@ help:
 
 # A wrong name is reported before the build.
 reproduce: $(build_dir)/configured.stamp $(python_packages) $(reproduce_needs) | $(if $(filter build test bench install,$(MAKECMDGOALS)),build)
-	@$(python) -m experiments.reproduce --list --profile $(PROFILE) --only "$${ONLY-}" $(OPTIONS) >/dev/null
+	@$(python) -m prl.study.reproduce --list --profile $(PROFILE) --only "$${ONLY-}" $(OPTIONS) >/dev/null
 	@$(ninja) -j $(JOBS) $(reproduce_programs)
 	@$(check_gpu_torch)
-	@$(python) -m experiments.reproduce --profile $(PROFILE) --prl $(build_dir)/prl --only "$${ONLY-}" $(OPTIONS)
+	@$(python) -m prl.study.reproduce --profile $(PROFILE) --prl $(build_dir)/prl --only "$${ONLY-}" $(OPTIONS)
 
 # CTEST_ARGS may name any test, so it selects from all of them.
 ALL ?= $(if $(CTEST_ARGS),1,0)
@@ -186,11 +186,11 @@ docs: .venv/requirements-docs.stamp
 	@echo "manual: build/site/index.html"
 
 plots: $(python_packages)
-	@$(python) -m plots.report --profile $(PROFILE) $(if $(value RESULTS),"$$RESULTS") $(OPTIONS) \
+	@$(python) -m prl.report.command --profile $(PROFILE) $(if $(value RESULTS),"$$RESULTS") $(OPTIONS) \
 	  $(if $(value ONLY),--only "$$ONLY") $(if $(value FORMAT),--format "$$FORMAT") $(if $(value STYLE),--style "$$STYLE")
 
 difference: $(python_packages)
-	@$(python) -m plots.difference "$${A:-$(reference)}" "$${B:-results/$(PROFILE)}" $(if $(filter-out 0 no false,$(STRICT)),--strict)
+	@$(python) -m prl.report.difference "$${A:-$(reference)}" "$${B:-results/$(PROFILE)}" $(if $(filter-out 0 no false,$(STRICT)),--strict)
 
 # The script calls bench-programs with what the filter needs. Named as MAKE in a recipe, it would also run under make -n.
 make_program := $(MAKE)

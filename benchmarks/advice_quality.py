@@ -19,8 +19,8 @@ from typing import Any
 from benchmarks.advice import predictions, sb3, targets
 from benchmarks.advice.rule_of_thumb import rule_of_thumb
 from benchmarks.ending import end_with
-from experiments.machine.build import BuildError, describe_build
-from experiments.running.freshness import write_json
+from prl.study.machine.build import BuildError, describe_build
+from prl.study.running.freshness import write_json
 from prl.advice import workload as workloads
 from prl.advice.candidates import Candidate, candidates
 from prl.advice.findings import Question, advise

@@ -13,7 +13,7 @@ from benchmarks.needed_programs import rows_built_by
 from benchmarks.programs import Benchmark, find_benchmarks
 from prl.executable import program
 from prl.launcher import BenchmarkError
-from prl.suite_path import SUITE
+from prl.suite import SUITE
 
 _LEVELS = {"AVX2": "x86-64-v3", "AVX-512": "x86-64-v4"}
 _EXAMPLE = "prl bench '^ppo/round/threads/workers:2$'"

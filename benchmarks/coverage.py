@@ -17,8 +17,8 @@ from pathlib import Path
 from statistics import fmean, median
 
 from benchmarks.ending import end_with
-from experiments.machine.build import BuildError, describe_build
-from experiments.running.freshness import RecordError, read_json, write_whole
+from prl.study.machine.build import BuildError, describe_build
+from prl.study.running.freshness import RecordError, read_json, write_whole
 from prl import core_distance
 from prl.core_distance import CoreDistance, placements
 from prl.interleave import control_rows, launch_interleaved

@@ -16,7 +16,7 @@ from matplotlib.patches import Rectangle
 from benchmarks.filters import LARGE_SIZES, PICTURES, names_in_picture
 from benchmarks.speedup import summarise
 from benchmarks.table import short_name, was_not_run
-from plots.figures.drawing import GREY, style, svg_bytes
+from prl.report.figures.drawing import GREY, style, svg_bytes
 from prl.measuring.decisions import Side, compared
 from prl.modes import FIVE_MODES
 from prl.statistics import Estimate

@@ -36,16 +36,16 @@ from prl.measuring.decisions import Side, compared
 from prl.measuring.placement import by_placement
 from prl.measuring.ranking import Standings, ahead_sentence, provisional_sentences, rank
 from benchmarks.targets.rows import Sample
-from experiments.machine.build import Build, BuildError, describe_build
-from experiments.planning.omitted_values import tagging
-from experiments.planning.profile import load_profile
-from experiments.planning.study import load_study
-from experiments.planning.task import Task
-from experiments.problem.study_text import Group, options_of, study_text
-from experiments.reproduce import execute
-from experiments.running.freshness import write_json, write_whole
-from plots.records import load_records
-from plots.report import write_report
+from prl.study.machine.build import Build, BuildError, describe_build
+from prl.study.planning.omitted_values import tagging
+from prl.study.planning.profile import load_profile
+from prl.study.planning.study import load_study
+from prl.study.planning.task import Task
+from prl.study.problem.study_text import Group, options_of, study_text
+from prl.study.reproduce import execute
+from prl.study.running.freshness import write_json, write_whole
+from prl.report.records import load_records
+from prl.report.command import write_report
 from plots.render.blocks import Row as TableRow
 from plots.render.blocks import Table
 from plots.render.formats import NOTHING, interval, number, percent, whole

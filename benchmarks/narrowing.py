@@ -19,7 +19,7 @@ from benchmarks.table import short_name
 from prl.measuring.decisions import may_stop
 from prl.measuring.estimates import half_width
 from prl.measuring.series import Series, another_pass_fits, spread
-from prl.suite_path import PROGRAM_AS_TYPED
+from prl.suite import PROGRAM_AS_TYPED
 
 MOST_ROWS = 8
 _SELECTION = "selection"  # the only subject of the series

@@ -32,7 +32,7 @@ from benchmarks.serial_turns import time_in_turns
 from benchmarks.speedup import summarise, with_serial_rows
 from benchmarks.summary_file import SUMMARY, write_summary
 from benchmarks.table import COLUMNS, render, short_name, speedup_sentence, was_not_run
-from experiments.running.freshness import write_json, write_whole
+from prl.study.running.freshness import write_json, write_whole
 from prl.own_files import ForeignFileError, check_own, is_own
 from prl.redaction import redacted
 from prl.text_table import line_width
@@ -156,7 +156,7 @@ def report(programs: dict[str, list[dict[str, Any]]], shares: Shares, load: Load
 def _stored_speedups(samples: Path, picture: str = "") -> tuple[Matrix, str, int]:
     """The speedups in a folder or an archive, where they were measured, and on how many cores. Raises BenchmarkError."""
     from benchmarks.matrix_figure import origin_of, speedups
-    from plots.records.archive import unpacked
+    from prl.report.records.archive import unpacked
 
     if samples.suffix == ".json":
         raise BenchmarkError(f"{samples} is no folder or archive: give the one that holds training_round.json")
@@ -201,7 +201,7 @@ def _check_page_of_parts(folder: Path) -> None:
 def _draw(samples: Path, folder: Path) -> None:
     """Draws the page of the parts and the pictures of rounds, where the samples have them. Raises BenchmarkError."""
     from benchmarks.parts import files as parts
-    from plots.records.archive import unpacked
+    from prl.report.records.archive import unpacked
 
     try:
         with unpacked(samples) as files:

@@ -48,8 +48,8 @@ from prl.measuring.control import control_text
 from prl.measuring.decisions import may_stop
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target, render_targets
-from experiments.machine.build import Build, BuildError, describe_build
-from experiments.running.freshness import write_json
+from prl.study.machine.build import Build, BuildError, describe_build
+from prl.study.running.freshness import write_json
 from prl import core_distance
 from prl.core_distance import CoreDistance
 from prl.own_files import check_own

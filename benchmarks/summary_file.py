@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from benchmarks.repetitions import fastest
-from experiments.running.freshness import write_json
+from prl.study.running.freshness import write_json
 from prl.own_files import is_own
 
 SUMMARY = "summary.json"

@@ -22,7 +22,7 @@ include_patterns = ["README.md", ".github/*.md", "docs/*.md", "results/README.md
 # The manual links to notes that lie beside the code.
 include_patterns += ["*/README.md"]
 include_patterns += [f"{folder}/**README.md" for folder in ("core", "experiments", "parallel", "tests")]
-exclude_patterns = [".cache", ".git", ".pytest_cache", ".venv*", "build*", "tests/released/*/**"]
+exclude_patterns = [".cache", ".git", ".pytest_cache", ".venv*", "build*", "tests/stored/*/**"]
 # These are links to the reference run, under its earlier names.
 exclude_patterns += ["results/reference/amd-*", "results/reference/intel-*"]
 
@@ -41,7 +41,7 @@ def _navigation(_: object, page: str, source: list[str]) -> None:
 
 
 def _without_estimate_titles(_: object, page: str, source: list[str]) -> None:
-    """A quoted figure's title is meant for plots.readme. As a tooltip, its range would pass for an interval."""
+    """A quoted figure's title is meant for tools.readme. As a tooltip, its range would pass for an interval."""
     source[0] = re.sub(r'^(\[[\w-]+\]: \S+) ".+, from [\d.]+ to [\d.]+"$', r"\1", source[0], flags=re.MULTILINE)
 
 

@@ -13,7 +13,7 @@ from typing import Any
 from benchmarks.regress import history, history_figure
 from docs.site_links import broken_links
 from experiments.freeze import REFERENCE
-from plots.report import ROOT, write_report
+from prl.report.command import ROOT, write_report
 
 
 def _add_history(_: object, page: str, source: list[str]) -> None:

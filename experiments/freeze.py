@@ -30,13 +30,13 @@ from pathlib import Path
 from typing import Any
 
 import prl
-from experiments.criteria.definitions import FOLDER, Experiment, load_experiments
-from experiments.criteria.documents import load_documents
+from prl.study.definitions import FOLDER, Experiment, load_experiments
+from prl.study.documents import load_documents
 from experiments.criteria.judging_code import JudgingCode, named_functions
-from experiments.planning.profile import load_profile
-from experiments.planning.study import Study, load_studies
+from prl.study.planning.profile import load_profile
+from prl.study.planning.study import Study, load_studies
 from experiments.reference_folder import REFERENCE as REFERENCE
-from experiments.running.freshness import write_json
+from prl.study.running.freshness import write_json
 
 FILE = FOLDER / "frozen.json"
 # This function reads the records and the studies, calls each study's `judge`, and may overrule its verdicts.
@@ -154,7 +154,7 @@ def freeze(experiments: dict[str, Experiment], seed_offset: int, file: Path = FI
 def _verdicts_today(reference: Path) -> Any:
     """Judges the reference's records again, in a program of its own because plots/ builds on this package."""
     with tempfile.TemporaryDirectory() as folder:
-        command = [sys.executable, "-m", "plots.report", str(reference), "--output", folder]
+        command = [sys.executable, "-m", "prl.report.command", str(reference), "--output", folder]
         done = subprocess.run(command, cwd=FOLDER.parent, capture_output=True, text=True, check=False)
         if done.returncode != 0:
             raise ValueError(f"{reference} cannot be judged: {done.stderr.strip()}")

@@ -150,5 +150,5 @@ elif [ -n "$prl" ]; then
 fi
 
 commit=$(git describe --always --dirty --exclude '*' 2>/dev/null || echo unknown)
-exec "$python" -u -m experiments.running.gpu_parts "${parts[@]}" --seconds "$seconds" --commit "$commit" \
+exec "$python" -u -m prl.study.running.gpu_parts "${parts[@]}" --seconds "$seconds" --commit "$commit" \
   --results="$results" --output="$output"

@@ -54,7 +54,7 @@ tomllib.loads = lambda text, **options: pickle.loads(_pickled_toml(text, **optio
 @pytest.fixture(autouse=True)
 def studies_find_an_idle_machine(monkeypatch):
     """A study warns of other processes' load, which would add a line to the standard error that a test compares."""
-    execution = sys.modules.get("experiments.running.execution")
+    execution = sys.modules.get("prl.study.running.execution")
     if execution is None:
         return
 
@@ -141,6 +141,6 @@ def pytest_configure(config):
 @pytest.fixture(scope="session")
 def reference_records():
     """They take seconds to load, so tests share them and must not change them."""
-    from plots.records import load_records
+    from prl.report.records import load_records
 
     return load_records(ROOT / "results/reference/default/records")

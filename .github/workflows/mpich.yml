@@ -10,7 +10,7 @@ on:
       - "**/mpi*"
       - "**/mpi/**"
       - environment.yml
-      - experiments/machine/hosts.py
+      - python/prl/study/machine/hosts.py
       - python/prl/launcher.py
 
 permissions:

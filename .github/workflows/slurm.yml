@@ -9,7 +9,7 @@ on:
     paths:
       - .github/workflows/slurm.yml
       - examples/slurm.sh
-      - experiments/machine/hosts.py
+      - python/prl/study/machine/hosts.py
       - python/prl/*launcher.py
       - runner/launch/mpi*
       - runner/launch/slurm*

@@ -18,7 +18,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from experiments.hosts.link import parse_bandwidth
-from experiments.machine.core_order import cpus_of_separate_cores
+from prl.study.machine.core_order import cpus_of_separate_cores
 from prl.advice import workload as workloads
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.model import Machine, speedup

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from benchmarks.advice.rule_of_thumb import rule_of_thumb
 from benchmarks.regress.revisions import tree_commit
-from experiments.machine.build import describe_build
+from prl.study.machine.build import describe_build
 from prl.advice.candidates import Batches, Candidate
 from prl.advice.findings import Question, advise
 from prl.advice.learning import Curve, Trainer

@@ -24,9 +24,9 @@ from benchmarks.compare.time_limit import share_time
 from benchmarks.ending import end_with
 from benchmarks.programs import BenchmarkError
 from benchmarks.targets.setting import Setting
-from experiments.machine.build import BuildError, describe_build
-from experiments.running.freshness import RecordError, write_whole
-from plots.records.archive import unpacked
+from prl.study.machine.build import BuildError, describe_build
+from prl.study.running.freshness import RecordError, write_whole
+from prl.report.records.archive import unpacked
 from plots.render.markdown import render_markdown
 from plots.render.terminal import render_table
 from prl.own_files import check_own

@@ -17,8 +17,8 @@ from benchmarks.compare.reaching import CARTPOLE, PENDULUM
 from benchmarks.compare.report import Measured
 from prl.machine_load import LoadWatch
 from benchmarks.targets.setting import Setting
-from experiments.machine.build import Build
-from experiments.running.freshness import SCHEMA_VERSION, read_json, write_json
+from prl.study.machine.build import Build
+from prl.study.running.freshness import SCHEMA_VERSION, read_json, write_json
 from prl import core_distance
 from prl.core_distance import CoreDistance
 from prl.interleave import control_rows

@@ -18,8 +18,8 @@ from benchmarks.programs import BenchmarkError
 from benchmarks.regress.revisions import ROOT
 from benchmarks.repetitions import is_measurement
 from benchmarks.table import SECONDS, short_name
-from experiments.machine.build import BuildError, describe_build
-from experiments.running.freshness import SCHEMA_VERSION, RecordError, read_json, write_json
+from prl.study.machine.build import BuildError, describe_build
+from prl.study.running.freshness import SCHEMA_VERSION, RecordError, read_json, write_json
 
 KIND = "limits"
 FILE = ROOT / "results" / "limits" / "limits.json"

@@ -19,7 +19,7 @@ from matplotlib.figure import Figure as Drawing
 from matplotlib.ticker import FuncFormatter, LogLocator, NullFormatter
 
 from benchmarks.table import SECONDS, short_name
-from plots.figures.drawing import BLUE, GREY, style, svg_bytes
+from prl.report.figures.drawing import BLUE, GREY, style, svg_bytes
 
 Results = Sequence[Mapping[str, Any]]
 

@@ -9,8 +9,8 @@ from matplotlib.ticker import EngFormatter, PercentFormatter
 
 from benchmarks.parts.rows import PEAK, PRODUCTS
 from benchmarks.parts.samples import Samples
-from plots.figures.canvas import open_canvas, plain_ticks
-from plots.figures.drawing import BLACK, GREY, MODE_COLOURS, SAND, SLATE
+from prl.report.figures.canvas import open_canvas, plain_ticks
+from prl.report.figures.drawing import BLACK, GREY, MODE_COLOURS, SAND, SLATE
 from plots.render.blocks import Figure
 from prl.statistics import Estimate
 

@@ -18,7 +18,7 @@ from benchmarks.parts.samples import Samples
 from benchmarks.programs import Benchmark, rows_of_programs
 from benchmarks.summary_file import write_summary
 from benchmarks.table import short_name, was_not_run
-from experiments.running.freshness import write_json, write_whole
+from prl.study.running.freshness import write_json, write_whole
 from plots.render.blocks import Figure
 from plots.render.markdown import FIGURE_FOLDER, render_markdown
 from plots.render.terminal import blocks_for_terminal

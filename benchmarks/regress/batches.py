@@ -18,7 +18,7 @@ from benchmarks.regress.paired_turns import LONG_FACTOR, LongTurns, PairedTurns
 from benchmarks.regress.verdicts import FAILED, Finding
 from prl.machine_load import speed_note
 from prl.statistics import Estimate
-from experiments.running.progress import clock
+from prl.study.running.progress import clock
 
 _TELL_EVERY = 5
 LOOKS = 4  # at each batch, and one more before them where it may stop early

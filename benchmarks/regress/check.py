@@ -31,8 +31,8 @@ from benchmarks.regress.same_code import same_programs
 from benchmarks.regress.selection import Selection, edited_programs, rows_of, select_rows, wanted_rows, worth_timing
 from benchmarks.regress.untimed import compare_untimed
 from benchmarks.regress.verdicts import ACCEPTED, FAILED, Finding
-from experiments.machine.build import BuildError, describe_build
-from experiments.running.freshness import write_whole
+from prl.study.machine.build import BuildError, describe_build
+from prl.study.running.freshness import write_whole
 from prl.own_files import check_own
 from prl.redaction import Redaction, rewritten
 

@@ -20,7 +20,7 @@ from pathlib import Path
 from benchmarks.programs import BenchmarkError
 from benchmarks.regress.loop_counts import MOST_ALLOCATIONS
 from benchmarks.regress.verdicts import FASTER, GONE, NEW, NOT_SLOWER, SLOWER, Finding
-from experiments.running.freshness import write_json
+from prl.study.running.freshness import write_json
 
 EXPECTED = Path(__file__).with_name("counts.json")
 INSTRUCTIONS_LIMIT = 0.02

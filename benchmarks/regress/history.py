@@ -27,7 +27,7 @@ from typing import Any
 
 from benchmarks.programs import BenchmarkError
 from benchmarks.regress.revisions import ROOT
-from experiments.running.freshness import write_whole
+from prl.study.running.freshness import write_whole
 
 SCHEMA_VERSION = 1
 FOLDER = ROOT / "results" / "history"

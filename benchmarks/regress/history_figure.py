@@ -24,8 +24,8 @@ from matplotlib.ticker import FuncFormatter, MaxNLocator
 from benchmarks.programs import BenchmarkError
 from benchmarks.regress.history import FOLDER, read_history
 from benchmarks.table import SECONDS, time_text
-from experiments.running.freshness import write_whole
-from plots.figures.drawing import BLUE, GREY, style, svg_bytes
+from prl.study.running.freshness import write_whole
+from prl.report.figures.drawing import BLUE, GREY, style, svg_bytes
 from prl.own_files import ForeignFileError, check_own
 
 _COLUMNS = 3

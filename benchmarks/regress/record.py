@@ -12,7 +12,7 @@ from typing import Any
 from benchmarks.programs import BenchmarkError
 from benchmarks.regress.intended import Intention
 from benchmarks.regress.verdicts import NOT_RUN, NOT_SLOWER, SAME_CODE, Finding
-from experiments.running.freshness import write_json
+from prl.study.running.freshness import write_json
 from prl.redaction import Redaction, rewritten
 
 SCHEMA_VERSION = 2  # Version 1 has timings of every row, and none of the fields from `findings` on.

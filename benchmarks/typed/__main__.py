@@ -31,7 +31,7 @@ from stable_baselines3.common.env_util import make_vec_env
 from stable_baselines3.common.vec_env import VecNormalize
 
 from benchmarks.typed import environments
-from experiments.machine.build import describe_build
+from prl.study.machine.build import describe_build
 from prl.measuring.estimates import typical
 from prl.measuring.series import in_turns
 

@@ -22,16 +22,16 @@ from typing import Any
 # Judging code reaches these modules, but they only present results, or start runs and keep their files.
 _NOT_JUDGING = (
     "plots.render.",
-    "plots.figures.",
+    "prl.report.figures.",
     "plots.tables.",
-    "plots.records.archive.",
-    "experiments.running.",
-    "experiments.machine.",
+    "prl.report.records.archive.",
+    "prl.study.running.",
+    "prl.study.machine.",
     "experiments.freeze.",
     # The freeze has the results of the functions that read study files, so a new key in those files changes nothing.
-    "experiments.planning.study.load_studies.",
-    "experiments.planning.study.study_named.",
-    "experiments.planning.study.stored_tables.",
+    "prl.study.planning.study.load_studies.",
+    "prl.study.planning.study.study_named.",
+    "prl.study.planning.study.stored_tables.",
 )
 _NO_MEANING = ("annotation", "returns", "type_comment", "type_params", "kind", "ctx")
 _NAMED_FUNCTION = re.compile(r"\w+(?:\.\w+)+:\w+")

@@ -21,8 +21,8 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from experiments.machine.build import Build, BuildError, describe_build
-from experiments.running.freshness import SCHEMA_VERSION, write_json
+from prl.study.machine.build import Build, BuildError, describe_build
+from prl.study.running.freshness import SCHEMA_VERSION, write_json
 from experiments.hosts import isolation, run
 from experiments.hosts.link import Link, measure, parse_bandwidth, parse_delay, two_hosts
 from prl.launcher import one_host_environment
@@ -60,7 +60,7 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
 
 
 def why_not(build: Build, options: dict[str, str]) -> str:
-    """For experiments/planning/study.py."""
+    """For python/prl/study/planning/study.py."""
     if not build.program.with_name(PROGRAM).is_file():
         return f"{PROGRAM} is not built"
     return run.why_not(build, options) if "bandwidth" in options else ""

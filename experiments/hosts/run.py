@@ -21,8 +21,8 @@ from collections.abc import Callable
 from dataclasses import asdict
 from pathlib import Path
 
-from experiments.machine.build import Build, BuildError
-from experiments.running.freshness import write_json
+from prl.study.machine.build import Build, BuildError
+from prl.study.running.freshness import write_json
 from experiments.hosts import isolation
 from experiments.hosts.link import NETWORK, HostB, Link, LinkError, measure, parse_bandwidth, parse_delay, sent_bytes, two_hosts
 from prl.launcher import one_host_environment
@@ -47,7 +47,7 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
 
 
 def why_not(_build: Build, options: dict[str, str]) -> str:
-    """For experiments/planning/study.py."""
+    """For python/prl/study/planning/study.py."""
     if _build and (reason := missing_open_mpi(_build.program)):
         return reason
     return isolation.reason_unavailable(delay=parse_delay(options.get("delay", "0")) > 0)

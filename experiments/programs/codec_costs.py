@@ -15,8 +15,8 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from experiments.machine.build import Build, describe_build
-from experiments.running.freshness import SCHEMA_VERSION, write_json
+from prl.study.machine.build import Build, describe_build
+from prl.study.running.freshness import SCHEMA_VERSION, write_json
 
 RECORD_KIND = "codec_costs"
 _REPETITIONS = 2

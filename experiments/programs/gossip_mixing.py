@@ -9,8 +9,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-from experiments.machine.build import Build, BuildError, describe_build
-from experiments.running.freshness import write_json
+from prl.study.machine.build import Build, BuildError, describe_build
+from prl.study.running.freshness import write_json
 
 PROGRAM = "gossip_mixing"
 

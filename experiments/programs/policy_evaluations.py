@@ -15,8 +15,8 @@ import time
 from pathlib import Path
 from typing import Any
 
-from experiments.machine.build import describe_build
-from experiments.running.freshness import write_json
+from prl.study.machine.build import describe_build
+from prl.study.running.freshness import write_json
 
 
 def training_words(train: str, rounds: int, seed: int, policy: str) -> list[str]:

@@ -18,7 +18,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from experiments.running.freshness import read_run_record, write_json
+from prl.study.running.freshness import read_run_record, write_json
 
 # Later options override earlier ones, so these go last.
 _SERIAL = ["--collect", "serial", "--workers", "1", "--schedule", "lock-step"]

@@ -21,8 +21,8 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from experiments.machine.build import Build, describe_build
-from experiments.running.freshness import SCHEMA_VERSION, write_json
+from prl.study.machine.build import Build, describe_build
+from prl.study.running.freshness import SCHEMA_VERSION, write_json
 from experiments.simulation.traffic import FORMS, Traffic, traffic_of
 
 MODULE = "experiments.simulation.simulate"
@@ -68,7 +68,7 @@ class SimulationError(RuntimeError):
 
 
 def why_not(_build: Build | None = None, _options: dict[str, str] | None = None) -> str:
-    """For experiments/planning/study.py."""
+    """For python/prl/study/planning/study.py."""
     missing = [program for program in ("smpicxx", "smpirun") if shutil.which(program) is None]
     return f"SimGrid is not installed ({' and '.join(missing)} missing): apt-get install libsimgrid-dev" if missing else ""
 

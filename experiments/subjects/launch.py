@@ -13,7 +13,7 @@ from importlib.metadata import version
 from pathlib import Path
 from typing import Any
 
-from experiments.running.freshness import write_json
+from prl.study.running.freshness import write_json
 from prl.launcher import stop_by_signals
 
 Document = dict[str, Any]

@@ -18,9 +18,9 @@ from typing import Any, SupportsFloat
 import gymnasium
 
 from experiments.hosts.link import parse_delay
-from experiments.machine.build import Build, BuildError, describe_build
-from experiments.planning.runs import THEN
-from experiments.running.freshness import SCHEMA_VERSION
+from prl.study.machine.build import Build, BuildError, describe_build
+from prl.study.planning.runs import THEN
+from prl.study.running.freshness import SCHEMA_VERSION
 from experiments.subjects.launch import Document, Work, run_subject
 from prl.measuring import turns
 

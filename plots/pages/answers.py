@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from experiments.criteria.definitions import load_experiments
+from prl.study.definitions import load_experiments
 from plots.render.blocks import Row, Table
 from plots.render.formats import whole
 from plots.render.text import Link

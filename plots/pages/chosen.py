@@ -9,12 +9,12 @@ from dataclasses import replace
 from itertools import takewhile
 from typing import Any
 
-from experiments.planning.study import FOLDER
-from experiments.planning.study_name import respelt
+from prl.study.planning.study import FOLDER
+from prl.study.planning.study_name import respelt
 from plots.pages import settings
 from plots.pages.run import failure_blocks
 from plots.pages.standard.summary import AmongTables
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Block, Bullets, Details, Figure, Heading, Paragraph, Table, TableCommand
 from plots.render.terminal import WIDTH, blocks_for_terminal
 from plots.render.text import Link, plain

@@ -6,12 +6,12 @@ import re
 from dataclasses import replace
 from pathlib import Path
 
-from experiments.planning.quick import SEEDS_STUDY, STOPWATCH_STUDY
-from experiments.running.digest_check import check_digests
-from plots.estimates.declared import built_in_table
-from plots.estimates.measured import FAILED_CHECK, Measured
-from plots.figures.canvas import open_canvas
-from plots.figures.drawing import GREY, mode_colour
+from prl.study.planning.quick import SEEDS_STUDY, STOPWATCH_STUDY
+from prl.study.running.digest_check import check_digests
+from prl.report.estimates.declared import built_in_table
+from prl.report.estimates.measured import FAILED_CHECK, Measured
+from prl.report.figures.canvas import open_canvas
+from prl.report.figures.drawing import GREY, mode_colour
 from plots.pages import manual, quick
 from plots.pages.headline import answered_tables
 from plots.pages.outline import findings
@@ -19,12 +19,12 @@ from plots.pages.screen import headline_text
 from plots.pages.standard.groups import Group, groups_of
 from plots.pages.standard.stopwatch import draw_median_return, use_logarithmic_seconds
 from plots.pages.stopwatch import timed_trainings
-from plots.records import load_records
-from plots.records.archive import unpacked
+from prl.report.records import load_records
+from prl.report.records.archive import unpacked
 from plots.render.blocks import Figure, Row, Table
 from plots.render.cells import WithBounds
 from plots.render.text import Link
-from plots.studies import own_function
+from plots import own_function
 from plots.tables.declared import filled_table
 from plots.tables.document_table import Answered
 from plots.verdicts import Verdict

@@ -9,16 +9,16 @@ from functools import partial
 from itertools import cycle
 from statistics import median
 
-from experiments.criteria.quantities import SAME_WORK, updates_per_step
-from experiments.criteria.run_traits import Runs, differ_in_length
-from experiments.planning.quick import GRID_STUDY, is_in_grid
-from plots.estimates.estimates import Estimates
-from plots.estimates.measured import Measured
-from plots.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas
-from plots.figures.drawing import BLACK, GREY, LAVENDER, LIME, PINE, SALMON, SAND, TURQUOISE, legend_label
-from plots.figures.stacked_bars import label_rows
+from prl.study.quantities import SAME_WORK, updates_per_step
+from prl.study.run_traits import Runs, differ_in_length
+from prl.study.planning.quick import GRID_STUDY, is_in_grid
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.measured import Measured
+from prl.report.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas
+from prl.report.figures.drawing import BLACK, GREY, LAVENDER, LIME, PINE, SALMON, SAND, TURQUOISE, legend_label
+from prl.report.figures.stacked_bars import label_rows
 from plots.pages.standard.table_data import data_table, estimate_fields
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Figure, Paragraph, Row, Table
 from plots.render.formats import NOTHING, inline_cell, whole, with_interval
 from plots.render.text import literal

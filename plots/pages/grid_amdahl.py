@@ -9,10 +9,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from plots.estimates.estimates import Estimates, as_share_of_time
-from plots.estimates.measured import Measured
+from prl.report.estimates.estimates import Estimates, as_share_of_time
+from prl.report.estimates.measured import Measured
 from plots.pages.grid import Grid
-from plots.records import Record, RecordSet
+from prl.report.records import Record, RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, inline, share_cells, with_interval
 from plots.render.text import literal

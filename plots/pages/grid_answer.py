@@ -8,9 +8,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 from experiments.freeze import amendment_entries
-from experiments.planning.quick import GRID_STUDY, STOPWATCH_STUDY, is_quick
-from plots.estimates.measured import Measured
-from plots.estimates.to_target import Ranking, ranking_of
+from prl.study.planning.quick import GRID_STUDY, STOPWATCH_STUDY, is_quick
+from prl.report.estimates.measured import Measured
+from prl.report.estimates.to_target import Ranking, ranking_of
 from plots.pages.grid import BASIC_MODES, Grid, controls_table, grid_caveats, grid_of, grid_table, grids_figure
 from plots.pages.grid_losses import grid_loss_blocks
 from plots.pages.grid_speeds import speed_blocks
@@ -19,7 +19,7 @@ from plots.pages.not_run import without_empty_rows
 from plots.pages.scaling_curve import curve_answer
 from plots.pages.standard.table_data import data_table, estimate_fields
 from plots.pages.stopwatch import STOPWATCH
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Block, Bullets, Details, FilesOnly, Heading, Paragraph, Row, Table, figures_table
 from plots.render.formats import with_interval
 from plots.render.text import literal

@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from experiments.criteria.quantities import LOSS_QUANTITIES
-from experiments.planning.quick import GRID_STUDY
-from plots.estimates.estimates import Estimates
-from plots.estimates.losses import LOSS_COMPARISONS, ByComparison, agreed_loss, has_losses, losses_in
-from plots.estimates.measured import Measured
-from plots.figures.loss_bars import loss_figure
+from prl.study.quantities import LOSS_QUANTITIES
+from prl.study.planning.quick import GRID_STUDY
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.losses import LOSS_COMPARISONS, ByComparison, agreed_loss, has_losses, losses_in
+from prl.report.estimates.measured import Measured
+from prl.report.figures.loss_bars import loss_figure
 from plots.pages.grid import Grid, csv_label
 from plots.pages.grid_amdahl import amdahl_limits
 from plots.pages.standard import losses
 from plots.pages.standard.groups import Cell, groups_of
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
 from plots.pages.standard.tables import Column, estimate_column
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Block, Details, Figure, Heading, Paragraph, Row, Table
 from plots.render.formats import hundredths_with_interval, percent
 from plots.render.text import literal

@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 from statistics import geometric_mean
 
-from plots.estimates.measured import Measured
+from prl.report.estimates.measured import Measured
 from plots.pages.grid import GPU, NOT_RUN, Grid, serial_rows
 from plots.pages.standard.notes import listed
 from plots.pages.standard.table_data import data_table
-from plots.records import Record, RecordSet
+from prl.report.records import Record, RecordSet
 from plots.render.blocks import Block, Details, Heading, Paragraph, Row, Table, figures_table
 from plots.render.formats import NOTHING, hundredths_with_interval, whole, with_interval
 from plots.render.text import literal

@@ -6,12 +6,12 @@ import math
 from collections.abc import Iterable
 from statistics import median
 
-from experiments.criteria.quantities import QUANTITIES
-from plots.estimates.measured import Measured
-from plots.estimates.to_target import stored_steps
+from prl.study.quantities import QUANTITIES
+from prl.report.estimates.measured import Measured
+from prl.report.estimates.to_target import stored_steps
 from plots.pages.grid import NOT_RUN, Grid
 from plots.pages.standard.notes import listed
-from plots.records import Record, RecordSet
+from prl.report.records import Record, RecordSet
 from plots.render.blocks import Answer, Row, Table, figures_table
 from plots.render.formats import NOTHING, censored, percent, whole
 from plots.render.text import literal

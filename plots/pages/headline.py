@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from plots.estimates.declared import built_in_studies
+from prl.report.estimates.declared import built_in_studies
 from plots.pages.claim_sentences import reworded
 from plots.pages.standard.notes import listed
 from plots.render.blocks import Answer, Block, Figure, Heading, Paragraph, Table
 from plots.render.formats import NOTHING
-from plots.studies import own_function
+from plots import own_function
 from plots.tables.document_table import Answered as Answered
 from plots.tables.document_table import brief as brief
 from plots.verdicts import Kind, Verdict

@@ -10,7 +10,7 @@ from typing import Any
 
 from plots.pages.standard.curves import Curve, scaling_curves
 from plots.pages.standard.groups import workload_name
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 
 # These fields of a record's configuration do not change the work that is timed.
 _NOT_WORK = ("seed", "solved_return")

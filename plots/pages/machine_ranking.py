@@ -8,14 +8,14 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from experiments.planning.quick import HEADLINE_GROUP, STOPWATCH_STUDY
-from experiments.running.freshness import RecordError
+from prl.study.planning.quick import HEADLINE_GROUP, STOPWATCH_STUDY
+from prl.study.running.freshness import RecordError
 from plots.pages.standard.groups import Group
 from plots.pages.standard.whole_runs import ranked_rows, seconds_of
 from plots.pages.stopwatch import timed_trainings
-from plots.records import RecordSet, load_records
-from plots.records.archive import records_in, unpacked
-from plots.records.lazy_record import read_lazily
+from prl.report.records import RecordSet, load_records
+from prl.report.records.archive import records_in, unpacked
+from prl.report.records.lazy_record import read_lazily
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, tenths
 from plots.render.text import literal

@@ -8,10 +8,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from experiments.planning.quick import STOPWATCH_STUDY, is_quick
-from experiments.running.digest_check import check_digests
-from plots.estimates.estimates import FinalRecords
-from plots.estimates.export import estimates_document
+from prl.study.planning.quick import STOPWATCH_STUDY, is_quick
+from prl.study.running.digest_check import check_digests
+from prl.report.estimates.estimates import FinalRecords
+from prl.report.estimates.export import estimates_document
 from plots.pages.chosen import chosen_studies, page_for_terminal, study_names
 from plots.pages.grid import grid_caveats, grid_of, grid_table, grids_figure, unlike_rounds
 from plots.pages.machine_curves import Machine, Workload, folder_names, workloads_of
@@ -24,9 +24,9 @@ from plots.pages.standard.groups import load_warning
 from plots.pages.standard.table_data import data_table, estimate_fields
 from plots.pages.standard.tables import COUNTS, PAIRED
 from plots.pages.unequal_cores import unequal_cores_note
-from plots.records import RecordSet, load_records
-from plots.records.archive import records_in, unpacked
-from plots.records.lazy_record import read_lazily
+from prl.report.records import RecordSet, load_records
+from prl.report.records.archive import records_in, unpacked
+from prl.report.records.lazy_record import read_lazily
 from plots.render.blocks import Block, Heading, Paragraph, Row, Table
 from plots.render.files import figure_and_table_files, footnoted_page_files, json_file, write_files
 from plots.render.formats import NOTHING, percent, whole, with_interval

@@ -12,8 +12,8 @@ from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
 from matplotlib.lines import Line2D
 
-from plots.figures.canvas import open_canvas
-from plots.figures.drawing import BLACK, GREY, OTHER_COLOURS, legend_label
+from prl.report.figures.canvas import open_canvas
+from prl.report.figures.drawing import BLACK, GREY, OTHER_COLOURS, legend_label
 from plots.pages.machine_curves import Workload
 from plots.pages.standard.figures import DASHES, MARKERS, draw_curve, interval_words, workers_axis
 from plots.render.blocks import Figure

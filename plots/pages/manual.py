@@ -6,11 +6,11 @@ import math
 from collections.abc import Sequence
 from pathlib import Path
 
-from experiments.running.freshness import read_json
-from plots.estimates.measured import Measured
+from prl.study.running.freshness import read_json
+from prl.report.estimates.measured import Measured
 from plots.pages.mode_limits import mode_limit_tables, share_text
-from plots.records import load_records
-from plots.records.archive import unpacked
+from prl.report.records import load_records
+from prl.report.records.archive import unpacked
 from plots.render.blocks import Block, Bullets, Details, Paragraph, Row, Table
 from plots.render.formats import NOTHING, interval, number
 from prl.records import Record

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from plots.pages.grid import grid_of
 from plots.pages.grid_amdahl import amdahl_limits
-from plots.records import Record, RecordSet
+from prl.report.records import Record, RecordSet
 from plots.render.blocks import Row, Table, figures_table
 from plots.render.formats import NOTHING, inline, number, percent, percent_interval
 from plots.render.text import literal

@@ -6,8 +6,8 @@ import math
 import re
 from collections.abc import Iterable
 
-from experiments.planning.page import Outline
-from plots.estimates.measured import Measured
+from prl.study.planning.page import Outline
+from prl.report.estimates.measured import Measured
 from plots.render.cells import says_nothing
 from plots.render.formats import inline, percent, percent_interval, with_interval
 

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from experiments.planning.quick import ALGORITHMS_STUDY, GRID_STUDY, STOPWATCH_STUDY
-from experiments.planning.study import Study, built_in_studies
+from prl.study.planning.quick import ALGORITHMS_STUDY, GRID_STUDY, STOPWATCH_STUDY
+from prl.study.planning.study import Study, built_in_studies
 from plots.pages import stopwatch
 from plots.pages.answers import failed_check_warnings, opening, stated_claims, tally_table
 from plots.pages.claims import claim_blocks, claim_links

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from functools import partial
 
-from experiments.criteria.quantities import whole_run_seconds
-from plots.figures.canvas import PHONE_INCHES, for_both_widths, open_canvas
-from plots.figures.stacked_bars import draw_bars
+from prl.study.quantities import whole_run_seconds
+from prl.report.figures.canvas import PHONE_INCHES, for_both_widths, open_canvas
+from prl.report.figures.stacked_bars import draw_bars
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.whole_runs import comparable_rows, seconds_of
 from plots.render.blocks import Figure

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from experiments.planning.configuration import PLACEHOLDER
-from experiments.problem.modes import MOSTLY
-from experiments.running.stored_steps import TIMING_OPTIONS
-from plots.estimates.to_target import Ranking, ranking_of
+from prl.study.planning.configuration import PLACEHOLDER
+from prl.study.problem.modes import MOSTLY
+from prl.study.running.stored_steps import TIMING_OPTIONS
+from prl.report.estimates.to_target import Ranking, ranking_of
 from plots.pages.recommendation import NO_RIVAL, has_rivals, options_of_run, recommendation, train_command
 from plots.pages.standard.groups import Cell, Group, why_undecided, workload_name
 from plots.pages.standard.notes import listed, titles
-from plots.records import Record
+from prl.report.records import Record
 from plots.render.blocks import Block, MethodNotes, Recommendation
 from plots.render.formats import with_interval
 from plots.render.text import literal

@@ -6,15 +6,15 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
 
-from experiments.criteria.documents import load_documents
-from experiments.criteria.run_traits import differ_in_length
-from experiments.machine.software import NO_GPU
-from experiments.planning.quick import GRID_STUDY, STOPWATCH_STUDY, TABLES_STUDY
-from experiments.planning.study import study_named
-from experiments.running.digest_check import DigestCheck, learns_on_gpu
-from experiments.running.freshness import RecordError
-from plots.estimates.estimates import FinalRecords
-from plots.estimates.measured import Measured
+from prl.study.documents import load_documents
+from prl.study.run_traits import differ_in_length
+from prl.study.machine.software import NO_GPU
+from prl.study.planning.quick import GRID_STUDY, STOPWATCH_STUDY, TABLES_STUDY
+from prl.study.planning.study import study_named
+from prl.study.running.digest_check import DigestCheck, learns_on_gpu
+from prl.study.running.freshness import RecordError
+from prl.report.estimates.estimates import FinalRecords
+from prl.report.estimates.measured import Measured
 from plots.pages import stopwatch
 from plots.pages.grid import controls_table, grid_caveats, grid_of, grid_table, grids_figure, unlike_rounds
 from plots.pages.grid_amdahl import amdahl_limits, amdahl_table
@@ -28,11 +28,11 @@ from plots.pages.scaling_curve import curve_answer, curve_blocks
 from plots.pages.settings import cores_and_cpu, machine_blocks
 from plots.pages.stale import stale_text
 from plots.pages.standard.groups import load_warning
-from plots.records import RecordSet, load_records
+from prl.report.records import RecordSet, load_records
 from plots.render.blocks import Block, Bullets, Details, FilesOnly, Heading, Listing, Paragraph, Row, Table, all_blocks
 from plots.render.formats import milliseconds
 from plots.render.text import Link, literal
-from plots.studies import own_function
+from plots import own_function
 from plots.verdicts.material import Material
 from prl.modes import with_usual_spelling
 

@@ -16,7 +16,7 @@ import math
 import re
 from collections.abc import Iterable, Mapping
 
-from plots.estimates.measured import Measured
+from prl.report.estimates.measured import Measured
 
 # The estimates of each stored run, keyed by the prefix of its pages' paths in the repository.
 StoredEstimates = Mapping[str, Iterable[Measured]]

@@ -5,11 +5,11 @@ from __future__ import annotations
 import shlex
 from collections.abc import Mapping, Sequence
 
-from experiments.planning.study import ROOT
-from experiments.problem.study_text import Options, options_of
-from plots.estimates.to_target import Ranking
+from prl.study.planning.study import ROOT
+from prl.study.problem.study_text import Options, options_of
+from prl.report.estimates.to_target import Ranking
 from plots.pages.grid_losses import largest_losses
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Command
 from plots.render.formats import with_interval
 from plots.render.terminal import WIDTH

@@ -1,11 +1,11 @@
-"""The command line of `prl report`, `make plots` and `python -m plots.report`."""
+"""The command line of `prl report`, `make plots` and `python -m prl.report.command`."""
 
 from __future__ import annotations
 
 import argparse
 from pathlib import Path
 
-from plots.records.archive import records_in
+from prl.report.records.archive import records_in
 
 _FORMATS = ("pdf", "latex")
 
@@ -54,7 +54,7 @@ def _result_folder(folder: Path) -> Path:
 
 def parse_options(arguments: list[str], checkout: Path) -> argparse.Namespace:
     """The options, of which `records` and `output` are always set."""
-    parser = _parser("prl report" if "--installed" in arguments else "plots.report")
+    parser = _parser("prl report" if "--installed" in arguments else "prl.report.command")
     options = parser.parse_intermixed_args(arguments)
     if options.folders and options.records:
         parser.error("give either FOLDER or --records")

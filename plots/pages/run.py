@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from plots.estimates.measured import Measured
+from prl.report.estimates.measured import Measured
 from plots.pages import settings
 from plots.pages.mode_names import with_renamed_cells
 from plots.pages.stale import stale_blocks
 from plots.pages.verdict_table import with_reason_column
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Block, Bullets, Heading, Listing, Paragraph, Row, Table
 from plots.render.formats import number
 from plots.render.text import Link, literal
@@ -44,7 +44,7 @@ def failure_blocks(records: RecordSet) -> list[Block]:
 
 
 def failed_check_blocks(estimates: Iterable[Measured]) -> list[Block]:
-    """The section on the estimates that fail a check (plots/estimates/checks.py); empty if all pass."""
+    """The section on the estimates that fail a check (python/prl/report/estimates/checks.py); empty if all pass."""
     rows = tuple(
         Row((literal(estimate.id), number(estimate.value), literal("; ".join(estimate.faults))))
         for estimate in estimates

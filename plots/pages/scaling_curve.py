@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from itertools import cycle
 
-from experiments.planning.quick import CURVE_GROUP, GRID_STUDY, is_in_curve
-from plots.estimates.estimates import Estimates
-from plots.estimates.measured import Measured
-from plots.figures.canvas import PHONE_INCHES, open_canvas
-from plots.figures.drawing import BLACK, mode_colour
+from prl.study.planning.quick import CURVE_GROUP, GRID_STUDY, is_in_curve
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.measured import Measured
+from prl.report.figures.canvas import PHONE_INCHES, open_canvas
+from prl.report.figures.drawing import BLACK, mode_colour
 from plots.pages.grid import with_curve_csv_labels
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Block, Figure, Heading, Paragraph, Row, Table, figures_table
 from plots.render.formats import NOTHING, with_interval
 from plots.render.text import literal

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from experiments.planning.quick import GRID_STUDY, TABLES_STUDY, is_quick
+from prl.study.planning.quick import GRID_STUDY, TABLES_STUDY, is_quick
 from plots.pages import stopwatch
 from plots.pages.grid import grid_of
 from plots.pages.grid_answer import screen_blocks
@@ -21,7 +21,7 @@ from plots.pages.scaling_curve import curve_screen_blocks
 from plots.pages.settings import cores_and_cpu, steal_sentences
 from plots.pages.standard import copies, whole_runs
 from plots.pages.standard.groups import Group
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Block, Paragraph, Table
 from plots.render.footnote import ROUGH_NOTE, with_rough_marks
 from plots.render.terminal import blocks_for_terminal

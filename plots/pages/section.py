@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from experiments.criteria.documents import Documents
-from experiments.planning.page import Outline
-from experiments.planning.study import Study
+from prl.study.documents import Documents
+from prl.study.planning.page import Outline
+from prl.study.planning.study import Study
 from plots.pages.standard import page as standard
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Block, Details, Figure, FilesOnly, Heading, Paragraph, Table
-from plots.studies import Stated, own_function
+from plots import Stated, own_function
 from plots.tables.declared import filled_table
 
 

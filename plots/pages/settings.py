@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from statistics import fmean, median
 
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Block, Bullets
 from plots.render.formats import size, whole
 from plots.render.text import literal

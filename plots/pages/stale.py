@@ -1,10 +1,10 @@
-"""What the pages and the terminal say of missing records and stale ones (experiments/running/earlier_plan.py)."""
+"""What the pages and the terminal say of missing records and stale ones (python/prl/study/running/earlier_plan.py)."""
 
 from __future__ import annotations
 
 from collections import defaultdict
 
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Block, Paragraph
 from plots.render.text import literal
 

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
-from experiments.planning.quick import GRID_STUDY, HEADLINE_GROUP, STOPWATCH_STUDY
-from plots.estimates.declared import built_in_table
+from prl.study.planning.quick import GRID_STUDY, HEADLINE_GROUP, STOPWATCH_STUDY
+from prl.report.estimates.declared import built_in_table
 from plots.pages.not_run import without_empty_rows
 from plots.pages.phase_bars import phases_figure
 from plots.pages.settings import steal_sentences
@@ -15,7 +15,7 @@ from plots.pages.standard import copies, whole_runs
 from plots.pages.standard.groups import Group, groups_of
 from plots.pages.standard.stopwatch import returns_figure
 from plots.pages.stored import stored_link
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Answer, Block, Details, FilesOnly, Heading, MethodNotes, Paragraph
 from plots.render.text import literal
 from plots.tables.declared import filled_table

@@ -6,7 +6,7 @@ import os
 from pathlib import Path
 
 from plots.pages.shape import NO_ANSWER
-from plots.records.stored import STORED
+from prl.report.records.stored import STORED
 from plots.render.blocks import Answer, Block
 from plots.render.text import Link
 

@@ -7,9 +7,9 @@ import shlex
 from dataclasses import dataclass
 from functools import partial
 
-from experiments.criteria.definitions import Experiment
-from experiments.planning.page import Outline
-from experiments.planning.study import Study
+from prl.study.definitions import Experiment
+from prl.study.planning.page import Outline
+from prl.study.planning.study import Study
 from plots.pages.amendments import amendment_table
 from plots.pages.answers import stated_claims
 from plots.pages.chosen import Note, page_for_terminal
@@ -41,7 +41,7 @@ from plots.render.blocks import (
     Table,
 )
 from plots.render.text import Link, literal
-from plots.studies import StoredStudy
+from plots import StoredStudy
 from plots.verdicts import Kind
 from plots.verdicts.amendments import Amendments
 from plots.verdicts.evidence import Judged

@@ -8,9 +8,9 @@ from collections.abc import Mapping
 from pathlib import Path
 from statistics import median
 
-from experiments.criteria.quantities import whole_run_seconds
-from experiments.planning.quick import ALGORITHMS_STUDY
-from plots.estimates.measured import Measured
+from prl.study.quantities import whole_run_seconds
+from prl.study.planning.quick import ALGORITHMS_STUDY
+from prl.report.estimates.measured import Measured
 from plots.pages.answers import amended_counts, decidable_claims, stated_claims
 from plots.verdicts import Kind
 from plots.verdicts.amendments import Amendments

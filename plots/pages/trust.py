@@ -5,11 +5,11 @@ from __future__ import annotations
 import csv
 import tomllib
 
-from experiments.criteria.definitions import FOLDER
+from prl.study.definitions import FOLDER
 from plots.pages.answers import stated_claims
 from plots.pages.claim_sentences import measurement_sentence
 from plots.pages.verdict_table import deciding_evidence
-from plots.records.stored import STORED
+from prl.report.records.stored import STORED
 from plots.render.blocks import Block, Bullets, Heading, Paragraph, Row, Table
 from plots.render.text import literal
 from plots.verdicts import Kind

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.formats import whole
 
 

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import replace
 
-from plots.estimates.measured import FAILED_CHECK
+from prl.report.estimates.measured import FAILED_CHECK
 from plots.pages.claim_sentences import FINDINGS, IN_FULL, INSTEAD, measurement_sentence, reworded
 from plots.pages.outline import filled
 from plots.render.blocks import Block, Details, Row, Table

@@ -9,13 +9,13 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from experiments.running.freshness import write_whole
-from plots.figures.drawing import SvgWithPdf
+from prl.study.running.freshness import write_whole
+from prl.report.figures.drawing import SvgWithPdf
 from plots.render.blocks import Block, Figure, Paragraph, Table, all_blocks
 from plots.render.data import table_csv
 from plots.render.footnote import ROUGH_NOTE, with_rough_marks
 from plots.render.html import render_html
-from plots.render.latex import render_latex
+from prl.report.render.latex import render_latex
 from plots.render.markdown import FIGURE_FOLDER, render_markdown
 from prl.own_files import check_own, is_own
 

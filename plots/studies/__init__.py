@@ -1,4 +1,4 @@
-"""The Python that single studies need beside their files (experiments/planning/study.py), a module each.
+"""The Python that single studies need beside their files (python/prl/study/planning/study.py), a module each.
 
 A module may define these functions. The rest of plots/ knows a study only through them.
 
@@ -21,10 +21,10 @@ import importlib.util
 from collections.abc import Callable
 from typing import Any
 
-from experiments.criteria.definitions import Experiment
-from experiments.criteria.documents import Documents
-from experiments.planning.study import EARLIER_FOLDER, Study
-from plots.records import RecordSet
+from prl.study.definitions import Experiment
+from prl.study.documents import Documents
+from prl.study.planning.study import EARLIER_FOLDER, Study
+from prl.report.records import RecordSet
 from plots.render.blocks import Block
 from plots.verdicts.evidence import Judged
 

@@ -6,8 +6,8 @@ import math
 from collections.abc import Callable
 from functools import partial
 
-from experiments.planning.table import Values
-from plots.estimates.measured import Measured
+from prl.study.planning.table import Values
+from prl.report.estimates.measured import Measured
 from plots.render.formats import number, whole
 from plots.verdicts.rules import Quantity, Rules, best_training_return, final_return
 

@@ -1,15 +1,15 @@
-"""Fills the tables that a study's file declares (experiments/planning/table.py) with its estimates."""
+"""Fills the tables that a study's file declares (python/prl/study/planning/table.py) with its estimates."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Iterator
 
-from experiments.planning.comparison import match
-from experiments.planning.configuration import fill, named_function
-from experiments.planning.table import Column, DeclaredTable, Values
-from plots.estimates.measured import Measured
-from plots.records import RecordSet
+from prl.study.planning.comparison import match
+from prl.study.planning.configuration import fill, named_function
+from prl.study.planning.table import Column, DeclaredTable, Values
+from prl.report.estimates.measured import Measured
+from prl.report.records import RecordSet
 from plots.render import formats
 from plots.render.blocks import Row, Table
 from plots.render.cells import unless_uncertain, unreached_cell

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from plots.estimates.measured import faults_of
+from prl.report.estimates.measured import faults_of
 from plots.pages.verdict_table import reason_cell
 from plots.render.blocks import Block, Row, Table
 from plots.render.cells import WithBounds, says_nothing, unreached_cell

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
-from plots.estimates.measured import FAILED_CHECK, Measured, faults_of
+from prl.report.estimates.measured import FAILED_CHECK, Measured, faults_of
 from prl.measuring.decisions import Side, side_of
 from prl.measuring.estimates import FEWEST
 from prl.statistics import Estimate
@@ -40,7 +40,7 @@ class Verdict:
     words: str = field(default="", compare=False)  # what a table shows in place of the kind
     # Of an inconclusive one: with how many runs the interval would leave the threshold, if its centre stayed.
     runs_to_settle: float = field(default=0.0, compare=False)
-    # The configurations of which further runs might change it (experiments/running/settling.py).
+    # The configurations of which further runs might change it (python/prl/study/running/settling.py).
     open_cells: frozenset[str] = field(default=frozenset(), compare=False)
 
     def __str__(self) -> str:

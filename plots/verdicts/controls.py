@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from statistics import fmean
 
-from experiments.criteria.kinds import STEPS_TO_TARGET, measures
-from plots.estimates.measured import FAILED_CHECK, Measured
-from plots.estimates.quantities import quantity_of
-from plots.records import Record
+from prl.study.kinds import STEPS_TO_TARGET, measures
+from prl.report.estimates.measured import FAILED_CHECK, Measured
+from prl.report.estimates.quantities import quantity_of
+from prl.report.records import Record
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, estimate_cells, whole
 from plots.verdicts import REPLICATES_AT_LEAST, Kind, judge_above

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from experiments.criteria.definitions import Experiment
-from experiments.criteria.documents import Documents
+from prl.study.definitions import Experiment
+from prl.study.documents import Documents
 from plots.render.formats import NOTHING, figure_of, inline, interval, percent, percent_interval
 from plots.verdicts import Verdict
 from prl.statistics import Estimate

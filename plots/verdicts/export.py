@@ -6,8 +6,8 @@ import math
 from dataclasses import asdict
 from typing import Any
 
-from experiments.running.freshness import SCHEMA_VERSION
-from plots.estimates.export import numbers_of
+from prl.study.running.freshness import SCHEMA_VERSION
+from prl.report.estimates.export import numbers_of
 from plots.render.cells import Bounds, Number
 from plots.render.text import plain
 from plots.verdicts import Verdict

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from enum import Enum
 
-from experiments.criteria.definitions import Experiment
+from prl.study.definitions import Experiment
 from plots.verdicts import Kind
 from plots.verdicts.evidence import Judged
 

@@ -9,18 +9,18 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from experiments.criteria.definitions import REGIME_NAMES, Experiment
-from experiments.criteria.documents import Documents, load_documents
+from prl.study.definitions import REGIME_NAMES, Experiment
+from prl.study.documents import Documents, load_documents
 from experiments.freeze import tested_claims
-from experiments.planning.study import Study, studies_of_plan
-from plots.estimates.declared import comparisons_read
-from plots.estimates.estimates import FinalRecords
-from plots.estimates.export import declared_estimates
-from plots.estimates.measured import Measured
-from plots.records import RecordSet, load_records
-from plots.records.lazy_record import read_lazily
+from prl.study.planning.study import Study, studies_of_plan
+from prl.report.estimates.declared import comparisons_read
+from prl.report.estimates.estimates import FinalRecords
+from prl.report.estimates.export import declared_estimates
+from prl.report.estimates.measured import Measured
+from prl.report.records import RecordSet, load_records
+from prl.report.records.lazy_record import read_lazily
 from plots.render.text import literal
-from plots.studies import StoredStudy, claims_of, own_function
+from plots import StoredStudy, claims_of, own_function
 from plots.verdicts import DESCRIPTION, Kind, Verdict, emulated, not_judged, not_run, resting_on
 from plots.verdicts.evidence import Judged, conclude
 from plots.verdicts.rules import beside

@@ -10,12 +10,12 @@ from typing import Any
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from experiments.criteria.kinds import RETURN, SECONDS_TO_TARGET, STEPS, SUCCESS, measures
-from experiments.criteria.quantities import QUANTITIES, evaluation_returns
-from plots.estimates.estimates import Estimates, censored_median
-from plots.estimates.pairing import ratio_in_pairs
+from prl.study.kinds import RETURN, SECONDS_TO_TARGET, STEPS, SUCCESS, measures
+from prl.study.quantities import QUANTITIES, evaluation_returns
+from prl.report.estimates.estimates import Estimates, censored_median
+from prl.report.estimates.pairing import ratio_in_pairs
 from plots.verdicts.evidence import Evidence, evidence_of, no_evidence, share_evidence
-from plots.records import Record, RecordSet
+from prl.report.records import Record, RecordSet
 from plots.verdicts import OVERSUBSCRIBED, Kind, Verdict, judge_above, not_judged, not_run
 from prl.records import held_from
 from prl.statistics import Estimate, bootstrap, interquartile_mean, mean, median

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from experiments.criteria.definitions import Experiment
-from experiments.criteria.documents import Documents
-from experiments.planning.study import Study
-from plots.estimates.declared import built_in_studies
-from plots.records import RecordSet
+from prl.study.definitions import Experiment
+from prl.study.documents import Documents
+from prl.study.planning.study import Study
+from prl.report.estimates.declared import built_in_studies
+from prl.report.records import RecordSet
 from plots.render.blocks import Row, Table
-from plots.studies import own_function
+from plots import own_function
 
 
 def figure_rows(

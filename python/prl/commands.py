@@ -10,7 +10,7 @@ from typing import NoReturn
 from prl.errors import Error
 from prl.executable import become, program
 from prl.launcher import stop_by_signals
-from prl.suite_path import SUITE
+from prl.suite import SUITE
 
 _MODULES = {
     "advise": "prl.advice.command",
@@ -25,11 +25,11 @@ def _run_suite(command: str, words: list[str]) -> NoReturn:
     if not (SUITE / "experiments" / "studies").is_dir():
         raise Error(f"prl {command} needs the suite's scripts, which come with a checkout or with pip install")
     if command == "reproduce":
-        module = ["experiments.reproduce", f"--prl={program()}", "--results=results"]
+        module = ["prl.study.reproduce", f"--prl={program()}", "--results=results"]
     elif command == "bench":
         module = ["benchmarks.command"]
     else:
-        module = ["plots.report", "--installed"]
+        module = ["prl.report.command", "--installed"]
     # The safe path keeps a user's own folders `experiments` and `plots` from standing in for the suite's.
     # suite_path.py undoes both settings for the user's code.
     paths = os.pathsep.join(filter(None, [str(SUITE), os.environ.get("PYTHONPATH")]))

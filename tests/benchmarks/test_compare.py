@@ -26,7 +26,7 @@ from benchmarks.peers.fast_preset import FAST
 from benchmarks.programs import BenchmarkError
 from benchmarks.targets.rows import OUTPUT, Row, Sample
 from benchmarks.targets.setting import Setting
-from experiments.machine.build import Build
+from prl.study.machine.build import Build
 from plots.render.markdown import render_markdown
 from prl.core_distance import CoreDistance, Look
 

@@ -19,7 +19,7 @@ from benchmarks.regress.building import Side
 from benchmarks.regress.check import describe
 from benchmarks.regress.revisions import ROOT
 from benchmarks.table import short_name
-from experiments.machine.build import describe_build
+from prl.study.machine.build import describe_build
 
 BUILD = Path(os.environ.get("PRL_BUILD_DIR", ROOT / "build")).resolve()
 MACHINE = {"cpu": "A", "usable_cores": 2, "instruction_set": "avx2", "caches": {"l2_bytes": 524288, "l3_bytes": 2**25}}

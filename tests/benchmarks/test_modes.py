@@ -12,7 +12,7 @@ import pytest
 
 from benchmarks import modes
 from benchmarks.modes import MODES, Measured, Mode, UsageError
-from experiments.machine.build import BuildError
+from prl.study.machine.build import BuildError
 from prl.statistics import paired_ratio
 
 # Speed by workers: steps that wait for each other, but for MPI ranks, which there are none of.

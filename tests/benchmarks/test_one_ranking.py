@@ -13,12 +13,12 @@ from scipy.signal import lfilter
 from scipy.stats import wilcoxon
 
 from benchmarks import modes
-from plots.estimates.to_target import ranking_of
+from prl.report.estimates.to_target import ranking_of
 from plots.pages.problem_answer import problem_answer
 from plots.pages.recommendation import recommendation
 from plots.pages.standard.answer import answer
 from plots.pages.standard.groups import groups_of
-from plots.records import load_records
+from prl.report.records import load_records
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.race import Race
 from prl.measuring.estimates import DEVIATION_OF_TURNS, speedup

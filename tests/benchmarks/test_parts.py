@@ -14,7 +14,7 @@ from benchmarks.parts import files, measuring, page, rows, trainings
 from benchmarks.parts.samples import Samples
 from benchmarks.programs import rows_of_programs
 from benchmarks.table import short_name
-from plots.records.archive import unpacked
+from prl.report.records.archive import unpacked
 from plots.render.blocks import Figure, Table
 from plots.render.formats import NOTHING
 from plots.render.markdown import render_markdown
@@ -102,13 +102,13 @@ def test_the_manual_has_the_page_of_the_stored_samples():
 
 
 def test_the_filter_keeps_every_row_of_an_earlier_release():
-    with unpacked(ROOT / "tests/released/90f9ecc5/parts.tar.xz") as folder:
+    with unpacked(ROOT / "tests/stored/90f9ecc5/parts.tar.xz") as folder:
         released = json.loads((folder / files.SAMPLES).read_text())["benchmarks"]
     assert {short_name(row["name"]) for row in released} - rows.all_names() == set()
 
 
 def test_the_samples_of_an_earlier_release_keep_their_figures_and_are_called_so():
-    with unpacked(ROOT / "tests/released/90f9ecc5/parts.tar.xz") as folder:
+    with unpacked(ROOT / "tests/stored/90f9ecc5/parts.tar.xz") as folder:
         blocks = page.page(Samples(json.loads((folder / files.SAMPLES).read_text())))
     tables = {block.id: block for block in blocks if isinstance(block, Table)}
     assert set(tables) == {"parts.all_reduce", "parts.team", "parts.environments", "parts.plain"}

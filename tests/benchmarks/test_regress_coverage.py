@@ -81,7 +81,7 @@ def test_valgrind_counts_each_loop_by_itself(tmp_path):
 
 def test_the_declared_intentions_and_a_record_of_version_2_open():
     assert read_intended(ROOT)
-    base = read_base(ROOT / "tests/released/96d99820/regress.json")
+    base = read_base(ROOT / "tests/stored/96d99820/regress.json")
     assert base.seconds == {"toy/a": [0.002] * 5}
     assert base.pattern == "toy/"
     assert ("redefined", "reinforce/round/*") in [(entry.kind, entry.rows) for entry in base.intended]

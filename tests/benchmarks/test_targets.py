@@ -30,7 +30,7 @@ from prl.interleave import launch_interleaved
 from benchmarks.targets.rows import OUTPUT, Row, Sample, benchmark_row, prl_row, repeated_row
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from experiments.machine.build import Build
+from prl.study.machine.build import Build
 from prl.core_distance import CoreDistance, Look
 from prl.measuring.series import order_of_pass
 from prl.statistics import Estimate

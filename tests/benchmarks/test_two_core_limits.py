@@ -7,7 +7,7 @@ from program import PRL, read_json, run
 
 from benchmarks.targets import barrier_limit, evaluated_runs
 from benchmarks.targets.setting import Setting
-from experiments.running.freshness import write_json
+from prl.study.running.freshness import write_json
 from plots.pages import manual
 
 SETTING = Setting(PRL, PRL.parent / "benchmarks", Path("python"), True, 2)

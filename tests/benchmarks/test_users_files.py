@@ -10,20 +10,20 @@ import pytest
 from matplotlib.figure import Figure
 from program import PRL, ROOT
 
-from experiments.running.archive_file import write_archive
-from plots.figures.drawing import figure_options, style, svg_bytes
+from prl.study.running.archive_file import write_archive
+from prl.report.figures.drawing import figure_options, style, svg_bytes
 from plots.render.blocks import Row, Table
 from plots.render.files import write_files
-from plots.render.latex import render_latex
+from prl.report.render.latex import render_latex
 from prl.output_file import write_output
 from prl.own_files import ForeignFileError, is_own
 
-RELEASE = ROOT / "tests/released/90f9ecc5"
+RELEASE = ROOT / "tests/stored/90f9ecc5"
 BENCH = (
     f"benchmarks.run_all --build {PRL.parent} --filter encode/fp16/10000 --repetitions 1 --min-time 0.001 --output ."
 )
 TUNE = f"prl tune --study {RELEASE.with_name('f21396c9')}/study.toml --output ."
-GPU = "experiments.running.gpu_parts --kernels absent --seconds 1 --commit c --results . --output gpu"
+GPU = "prl.study.running.gpu_parts --kernels absent --seconds 1 --commit c --results . --output gpu"
 MINE = '{"kind": "ablation", "schema_version": 1}'
 
 

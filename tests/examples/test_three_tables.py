@@ -8,13 +8,13 @@ from statistics import median
 import pytest
 from program import PRL, ROOT
 
-from experiments.criteria.documents import load_documents
+from prl.study.documents import load_documents
 from experiments.freeze import REFERENCE
-from plots.estimates.estimates import Estimates
-from plots.records import load_records
-from plots.records.archive import unpacked
-from plots.studies.ppo.deliveries import has_deliveries
-from plots.studies.ppo.timing import Timing
+from prl.report.estimates.estimates import Estimates
+from prl.report.records import load_records
+from prl.report.records.archive import unpacked
+from plots.ppo.deliveries import has_deliveries
+from plots.ppo.timing import Timing
 
 SCRIPT = ROOT / "examples/three_tables.py"
 specification = importlib.util.spec_from_file_location("three_tables", SCRIPT)

@@ -7,9 +7,9 @@ import pytest
 from program import PRL
 from stand_in import FOLDER
 
-from experiments import reproduce
-from experiments.machine.build import describe_build
-from experiments.machine.software import NO_GPU, missing_gpu
+from prl.study import reproduce
+from prl.study.machine.build import describe_build
+from prl.study.machine.software import NO_GPU, missing_gpu
 
 ABORTS = """#include <stdio.h>
 #include <stdlib.h>

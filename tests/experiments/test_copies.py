@@ -6,11 +6,11 @@ from itertools import pairwise
 import pytest
 from program import PRL
 
-from experiments import reproduce
-from experiments.criteria.quantities import QUANTITIES
-from experiments.planning.study import load_study
-from plots.records import RecordSet
-from plots.report import write_report
+from prl.study import reproduce
+from prl.study.quantities import QUANTITIES
+from prl.study.planning.study import load_study
+from prl.report.records import RecordSet
+from prl.report.command import write_report
 
 STUDY = """
 [groups.pole]

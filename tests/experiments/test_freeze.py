@@ -9,14 +9,14 @@ import pytest
 import synthetic
 
 from experiments import freeze
-from experiments.costs.calibration import StepCosts
-from experiments.criteria.definitions import load_experiments
-from experiments.criteria.documents import load_documents
+from prl.study.costs.calibration import StepCosts
+from prl.study.definitions import load_experiments
+from prl.study.documents import load_documents
 from experiments.criteria.judging_code import JudgingCode
-from experiments.machine.build import Build
-from experiments.planning.comparison import Declaration
-from experiments.planning.profile import load_profile
-from experiments.planning.study import load_studies, study_named
+from prl.study.machine.build import Build
+from prl.study.planning.comparison import Declaration
+from prl.study.planning.profile import load_profile
+from prl.study.planning.study import load_studies, study_named
 
 EXPERIMENTS, CLAIMS = load_experiments(), set(load_documents().claims)
 CHANGED = EXPERIMENTS | {"D4.c1": replace(EXPERIMENTS["D4.c1"], parameters={"line": 1.5})}

@@ -12,9 +12,9 @@ from typing import Any
 import pytest
 import synthetic
 
-from experiments.machine.build import Build
-from experiments.planning.runs import planned_run
-from experiments.running.freshness import RecordError, digest_of_sources, is_fresh, read_run_record, record_name, remove_stale, write_json
+from prl.study.machine.build import Build
+from prl.study.planning.runs import planned_run
+from prl.study.running.freshness import RecordError, digest_of_sources, is_fresh, read_run_record, record_name, remove_stale, write_json
 
 ARGUMENTS = shlex.split(
     "train --algorithm ppo --env Pendulum-v1 --preset d4 --collect serial --workers 1 --inference workers --agreement none "

@@ -7,8 +7,8 @@ import pytest
 from program import PRL
 from stand_in import STAND_IN
 
-from experiments import reproduce
-from experiments.machine.build import describe_build
+from prl.study import reproduce
+from prl.study.machine.build import describe_build
 from plots import report
 
 STUDY = """
@@ -53,7 +53,7 @@ def test_a_gpu_row_is_not_run_where_the_build_cannot_run_it(tmp_path, monkeypatc
     build = describe_build(PRL)
     if not build.cuda_reason:
         pytest.skip("this build can learn on a GPU")
-    monkeypatch.setattr("experiments.command_line.describe_build", lambda _: replace(build, gpus=gpus))
+    monkeypatch.setattr("prl.study.command_line.describe_build", lambda _: replace(build, gpus=gpus))
     (tmp_path / "mine.toml").write_text(STUDY.replace(", only_with_gpu = true", ""))
     words = ["--study", str(tmp_path / "mine.toml"), "--prl", str(PRL), "--output", str(tmp_path / "out")]
     task = reproduce.load_task(reproduce.parse_arguments(words))

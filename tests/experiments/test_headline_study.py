@@ -14,19 +14,19 @@ from matplotlib.figure import Figure
 from program import PRL, ROOT
 
 import prl
-from experiments import command_line, reproduce
-from experiments.costs.calibration import StepCosts
-from experiments.criteria.quantities import QUANTITIES
-from experiments.machine import software
-from experiments.machine.build import Build, describe_build
-from experiments.planning.profile import load_profile
-from experiments.planning.runner_check import ask_runner
-from experiments.planning.study import study_named
-from experiments.running import expected_digests
-from experiments.running.execution import Execution
-from experiments.running.freshness import read_json
+from prl.study import command_line, reproduce
+from prl.study.costs.calibration import StepCosts
+from prl.study.quantities import QUANTITIES
+from prl.study.machine import software
+from prl.study.machine.build import Build, describe_build
+from prl.study.planning.profile import load_profile
+from prl.study.planning.runner_check import ask_runner
+from prl.study.planning.study import study_named
+from prl.study.running import expected_digests
+from prl.study.running.execution import Execution
+from prl.study.running.freshness import read_json
 from plots import report
-from plots.records import load_records
+from prl.report.records import load_records
 
 STUDY = study_named("stopwatch")
 STORED = ROOT / "results/reference/stopwatch/records"
@@ -134,7 +134,7 @@ def test_without_mujoco_the_quick_run_says_what_to_install_and_plans_the_rest(mo
 def printed_by_a_quick_run(folder, monkeypatch, headline_plan):
     """Redraws a quick run that has no headline, with this plan of the headline's group added to it."""
     monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
-    with report.unpacked(ROOT / "tests/released/5e01ed61/quick.tar.xz") as stored:
+    with report.unpacked(ROOT / "tests/stored/5e01ed61/quick.tar.xz") as stored:
         records = shutil.copytree(stored, folder / "records", dirs_exist_ok=True)
     plan = read_json(records / "plan.json", "plan")
     plan["runs"] += headline_plan["runs"]

@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 import synthetic
 
-from experiments.costs.calibration import StepCosts
-from experiments.machine.build import Build
-from experiments.planning.profile import load_profile
-from experiments.planning.study import Study, cells_of
+from prl.study.costs.calibration import StepCosts
+from prl.study.machine.build import Build
+from prl.study.planning.profile import load_profile
+from prl.study.planning.study import Study, cells_of
 
 FILES = {
     "mine.py": "import rewards\ndef make():\n    from world import physics",

@@ -8,10 +8,10 @@ import pytest
 import synthetic
 
 from benchmarks import modes as make_modes
-from experiments.machine.build import Build
-from experiments.planning import study
-from experiments.problem import modes as problem_modes
-from experiments.problem.study_text import options_of
+from prl.study.machine.build import Build
+from prl.study.planning import study
+from prl.study.problem import modes as problem_modes
+from prl.study.problem.study_text import options_of
 from prl.advice import candidates as advice
 from prl.modes import MODES, Form
 

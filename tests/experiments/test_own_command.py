@@ -10,12 +10,12 @@ from pathlib import Path
 import pytest
 from program import PRL, ROOT
 
-from experiments import reproduce
-from experiments.command.cell import PROGRAM
-from experiments.planning.runs import Run
-from experiments.planning.study import load_study
-from experiments.running.import_path import import_settings
-from plots.report import write_report
+from prl.study import reproduce
+from prl.study.command.cell import PROGRAM
+from prl.study.planning.runs import Run
+from prl.study.planning.study import load_study
+from prl.study.running.import_path import import_settings
+from prl.report.command import write_report
 
 TRAINER = """
 import json, os, sys
@@ -44,7 +44,7 @@ def call(tmp_path, monkeypatch):
     monkeypatch.setenv("PYTHONSAFEPATH", "1")
     monkeypatch.setattr(reproduce, "report", lambda _: None)
     monkeypatch.setattr(reproduce, "stop_by_signals", lambda: None)
-    monkeypatch.setattr("experiments.command.request.REPLICATES", 3)
+    monkeypatch.setattr("prl.study.command.request.REPLICATES", 3)
     Path("train.py").write_text(TRAINER)
     Path("local_module.py").write_text("SECONDS = 1e-4")
     return lambda *words: reproduce.main(["--prl", str(PRL), "--output", "out", *words])
@@ -78,7 +78,7 @@ def test_a_script_gets_its_speedup_and_runs_again_only_when_its_code_changes(cal
 
 
 def test_the_folder_has_no_secret_or_path_and_still_resumes(call, tmp_path, monkeypatch, capsys):
-    monkeypatch.setattr("experiments.command.request.REPLICATES", 1)
+    monkeypatch.setattr("prl.study.command.request.REPLICATES", 1)
     Path("local_module.py").write_text(
         "import os, sys; print(sys.argv, os.environ['MODE'], os.getcwd())\n"
         "SECONDS = {'hunter1': 2e-4, 'hunter2': 1e-4}[os.environ['MODE']]"
@@ -171,7 +171,7 @@ def test_the_cpu_time_of_an_orphan_counts_and_a_flood_of_output_is_not_kept(call
 
 
 def test_each_command_is_read_with_its_own_options_and_its_first_run_is_shown(call, capsys, monkeypatch):
-    monkeypatch.setattr("experiments.command.request.REPLICATES", 1)
+    monkeypatch.setattr("prl.study.command.request.REPLICATES", 1)
     Path("file.sh").write_text(r"printf 'epoch;score;Seconds\n1;5;0.0001\n2;7;0.0002\n' > $1/log.csv")
     Path("text.sh").write_text(f"""
         {sys.executable} -S -c 'raise OSError("port in use")'
@@ -199,7 +199,7 @@ def test_each_command_is_read_with_its_own_options_and_its_first_run_is_shown(ca
 
 
 def test_a_log_with_two_readings_fails_until_options_settle_it(call, capsys, monkeypatch):
-    monkeypatch.setattr("experiments.command.request.REPLICATES", 1)
+    monkeypatch.setattr("prl.study.command.request.REPLICATES", 1)
     Path("logs.sh").write_text(r"""
         printf 'steps,return,sample_s,total_s\n1,5,0.0001,0.0001\n2,7,0.0002,0.0003\n' > $1/train.csv
         printf 'steps,return\n1,0\n2,0\n' > $1/eval.csv
@@ -217,7 +217,7 @@ def test_a_log_with_two_readings_fails_until_options_settle_it(call, capsys, mon
 def test_ctrl_c_leaves_no_process_behind(call):
     Path("run.sh").write_text(STUBBORN)
     os.mkfifo("started")
-    words = [sys.executable, "-m", "experiments.reproduce", "--prl", PRL, "--output", "out"]
+    words = [sys.executable, "-m", "prl.study.reproduce", "--prl", PRL, "--output", "out"]
     with subprocess.Popen(["env", "--default-signal=INT", *words, "--command", "sh run.sh started"]) as suite:
         daemon = subprocess.check_output(["cat", "started"], text=True, timeout=300).strip()
         assert Path("/proc", daemon).exists()

@@ -6,7 +6,7 @@ import sys
 import pytest
 from program import read_json, run
 
-from experiments.planning.study import load_study
+from prl.study.planning.study import load_study
 from plots import report
 
 FUNCTIONS = """

@@ -7,9 +7,9 @@ import shutil
 import pytest
 from program import PRL, ROOT
 
-from experiments import reproduce
-from experiments.planning.study import study_named
-from experiments.running import packing
+from prl.study import reproduce
+from prl.study.planning.study import study_named
+from prl.study.running import packing
 from plots import report
 from prl.advice import answer, checks
 from prl.advice.candidates import SERIAL, Candidate, candidates
@@ -47,7 +47,7 @@ def test_a_page_names_the_module_and_calls_it_exact_only_if_its_record_does(tmp_
     output = tmp_path / "out"
     monkeypatch.setattr(reproduce, "stop_by_signals", lambda: None)
     # The check would start PyTorch twice more.
-    monkeypatch.setattr("experiments.planning.runner_check.ask_runner", lambda *_: {})
+    monkeypatch.setattr("prl.study.planning.runner_check.ask_runner", lambda *_: {})
     assert reproduce.main(["--study", str(tmp_path / "mine.toml"), "--prl", str(PRL), "--output", str(output)]) == 0
     page = (output / "report.md").read_text().replace("\\", "")
     assert "| net.py:mlp " in page and "width=8" in page and IDENTICAL in page

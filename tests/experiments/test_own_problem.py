@@ -10,15 +10,15 @@ import pytest
 from program import PRL
 from scripted_clock import ScriptedClock
 
-from experiments.costs.calibration import StepCosts
-from experiments.machine.build import describe_build
-from experiments.planning.study import load_study
-from experiments.problem import design, probe, request, sizing
-from experiments.problem.modes import Mode
-from experiments.problem.probe import Probe
-from experiments.problem.study_text import Group, options_of, study_text
-from experiments.reproduce import Costs, describe_plan, load_task, parse_arguments
-from experiments.running.progress import Progress
+from prl.study.costs.calibration import StepCosts
+from prl.study.machine.build import describe_build
+from prl.study.planning.study import load_study
+from prl.study.problem import design, probe, request, sizing
+from prl.study.problem.modes import Mode
+from prl.study.problem.probe import Probe
+from prl.study.problem.study_text import Group, options_of, study_text
+from prl.study.reproduce import Costs, describe_plan, load_task, parse_arguments
+from prl.study.running.progress import Progress
 from prl.advice.candidates import candidates
 from prl.advice.problem import Budget
 from prl.advice.workload import Workload
@@ -37,7 +37,7 @@ def task_for(tmp_path, monkeypatch):
     monkeypatch.setattr(Budget, "used", lambda _: 0.0)
     monkeypatch.setattr(request, "probe", lambda _, options, *__: Probe(options, WORKLOAD, 49, False, 0.001, []))
     monkeypatch.setattr(design, "ask_runner", lambda *_: {})
-    monkeypatch.setattr("experiments.planning.runner_check.ask_runner", lambda *_: {})
+    monkeypatch.setattr("prl.study.planning.runner_check.ask_runner", lambda *_: {})
     common = ["--prl", str(PRL), "--env", "CartPole-v1", "--output", "out"]
     return lambda *words: load_task(parse_arguments([*common, *words]))
 
@@ -112,7 +112,7 @@ def test_options_come_back_from_the_file_as_they_were_typed():
 def on_machine(monkeypatch, memory_bytes=1e12, **fields):
     build = describe_build(PRL)
     build = replace(build, machine=build.machine | {"memory_bytes": memory_bytes}, **fields)
-    monkeypatch.setattr("experiments.command_line.describe_build", lambda _: build)
+    monkeypatch.setattr("prl.study.command_line.describe_build", lambda _: build)
 
 
 @pytest.mark.parametrize("budget", ["90s", "2h"])

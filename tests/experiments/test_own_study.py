@@ -11,13 +11,13 @@ import synthetic
 from program import PRL
 from small_task import FinishedChild, small_task
 
-from experiments import reproduce
-from experiments.costs.calibration import StepCosts
-from experiments.machine.build import Build
-from experiments.machine.hosts import Host
-from experiments.planning.profile import load_profile
-from experiments.planning.study import check_distinct, load_study, stored_tables, study_named
-from experiments.running import execution
+from prl.study import reproduce
+from prl.study.costs.calibration import StepCosts
+from prl.study.machine.build import Build
+from prl.study.machine.hosts import Host
+from prl.study.planning.profile import load_profile
+from prl.study.planning.study import check_distinct, load_study, stored_tables, study_named
+from prl.study.running import execution
 from plots import report
 
 STUDY = """
@@ -173,7 +173,7 @@ def test_it_cannot_stand_in_for_a_built_in_study_or_claim():
 
 
 def test_a_further_study_of_the_suite_leaves_it_its_name_and_its_page(monkeypatch):
-    monkeypatch.setattr("experiments.planning.study.has_module", lambda _: True)
+    monkeypatch.setattr("prl.study.planning.study.has_module", lambda _: True)
     study = study_of(STUDY, "architectures.toml")
     assert study.name == "architectures" and study.standard
 

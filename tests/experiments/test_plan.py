@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 import synthetic
 
-from experiments.machine.build import Build
-from experiments.costs.calibration import StepCosts, calibrate, step_cost_seconds, step_costs
-from experiments.criteria.definitions import REGIMES, load_experiments
-from experiments.criteria.documents import load_documents
-from experiments.planning.profile import load_profile, profile_names
-from experiments.planning.runs import interleave
-from experiments.planning.study import study_named
+from prl.study.machine.build import Build
+from prl.study.costs.calibration import StepCosts, calibrate, step_cost_seconds, step_costs
+from prl.study.definitions import REGIMES, load_experiments
+from prl.study.documents import load_documents
+from prl.study.planning.profile import load_profile, profile_names
+from prl.study.planning.runs import interleave
+from prl.study.planning.study import study_named
 
 BUILD = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())
 STUDY = study_named("ppo")

@@ -8,14 +8,14 @@ import pytest
 import synthetic
 from small_task import FEW_CELLS, FinishedChild, small_task
 
-from experiments.costs.calibration import StepCosts
-from experiments.machine.build import Build
-from experiments.planning.estimate import slowness, wall_seconds
-from experiments.planning.profile import load_profile
-from experiments.planning.study import FOLDER, load_study, study_named
-from experiments.planning.task import Costs
-from experiments.reproduce import execute
-from plots.records import load_records
+from prl.study.costs.calibration import StepCosts
+from prl.study.machine.build import Build
+from prl.study.planning.estimate import slowness, wall_seconds
+from prl.study.planning.profile import load_profile
+from prl.study.planning.study import FOLDER, load_study, study_named
+from prl.study.planning.task import Costs
+from prl.study.reproduce import execute
+from prl.report.records import load_records
 
 
 def stages(study, cpus=2, cores=2):
@@ -48,7 +48,7 @@ def test_workers_are_swept_up_to_the_physical_cores_on_one_problem(cpus, cores, 
 
 def test_the_three_tables_are_shown_before_other_studies_run(tmp_path):
     task, seen = small_task(tmp_path, FEW_CELLS, [study_named("rules")]), []
-    with mock.patch("experiments.running.execution.Child", FinishedChild):
+    with mock.patch("prl.study.running.execution.Child", FinishedChild):
         for _ in range(2):
             execute(task, lambda task: seen.append(set(load_records(task.records).runs)))
     assert seen == [set(FEW_CELLS) - {"busy.serial"}]  # no table of the three has it

@@ -8,8 +8,8 @@ import json
 import pytest
 from program import PRL
 
-from experiments import reproduce
-from experiments.running.progress import Progress, clock
+from prl.study import reproduce
+from prl.study.running.progress import Progress, clock
 
 
 def test_guesses_are_corrected_by_what_runs_of_the_same_kind_took() -> None:

@@ -9,9 +9,9 @@ import pytest
 from program import ROOT
 from small_task import FinishedChild, small_task
 
-from experiments.planning.study import load_studies, load_study, study_named
-from experiments.reproduce import execute
-from plots.records import load_records
+from prl.study.planning.study import load_studies, load_study, study_named
+from prl.study.reproduce import execute
+from prl.report.records import load_records
 
 STUDY = """
 title = "asked"
@@ -36,7 +36,7 @@ def counts(tmp_path, only="asked", **profile):
     """Of the records by cell, and of the launches that this call made."""
     (tmp_path / "asked.toml").write_text(STUDY)
     task = small_task(tmp_path, [], [load_study(tmp_path / "asked.toml")], **profile)
-    with mock.patch("experiments.running.execution.Child", side_effect=FinishedChild) as child:
+    with mock.patch("prl.study.running.execution.Child", side_effect=FinishedChild) as child:
         execute(replace(task, only=(only,)))
     return [len(runs) for runs in load_records(task.records).runs.values()], child.call_count
 

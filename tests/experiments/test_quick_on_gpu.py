@@ -7,10 +7,10 @@ from dataclasses import replace
 import pytest
 from stand_in import STAND_IN
 
-from experiments import reproduce
+from prl.study import reproduce
 from plots.pages import stopwatch
 from plots.pages.standard import whole_runs
-from plots.records import load_records
+from prl.report.records import load_records
 
 SHORTER = {
     "cheetah": {"envs": "2", "steps-per-round": "32", "minibatch": "32", "evaluate-every": "1", "hidden": "8"},

@@ -17,22 +17,22 @@ import synthetic
 from program import PRL, ROOT
 from traced_intervals import formatted_intervals, untraced
 
-from experiments import reference, reproduce
-from experiments.costs.calibration import StepCosts
+from tools import reference, reproduce
+from prl.study.costs.calibration import StepCosts
 from experiments.freeze import amendment_entries
-from experiments.machine.build import Build, describe_build
-from experiments.planning.profile import load_profile, profile_names
-from experiments.planning.quick import QUICK, is_in_curve, is_in_grid, studies_of_profile
-from experiments.planning.study import load_studies
-from experiments.running import expected_digests, packing, stored_steps
-from experiments.running.digest_check import DigestCheck, check_digests
-from experiments.running.expected_digests import ExpectedDigests, digest_of_run, serial_runs
-from experiments.running.freshness import read_json
-from plots import difference, report
-from plots.estimates.measured import Measured
+from prl.study.machine.build import Build, describe_build
+from prl.study.planning.profile import load_profile, profile_names
+from prl.study.planning.quick import QUICK, is_in_curve, is_in_grid, studies_of_profile
+from prl.study.planning.study import load_studies
+from prl.study.running import expected_digests, packing, stored_steps
+from prl.study.running.digest_check import DigestCheck, check_digests
+from prl.study.running.expected_digests import ExpectedDigests, digest_of_run, serial_runs
+from prl.study.running.freshness import read_json
+from prl.report import difference, report
+from prl.report.estimates.measured import Measured
 from plots.pages import grid, quick
 from plots.pages.quick import REFERENCE
-from plots.records.archive import plan_in
+from prl.report.records.archive import plan_in
 from prl.modes import value_of
 
 STUDIES = load_studies()
@@ -54,7 +54,7 @@ def planned_runs(cores):
 
 def test_every_row_of_a_released_quick_run_is_still_planned():
     planned = {run.cell.name for run in planned_runs(2)}
-    released = {run["cell"] for path in ROOT.glob("tests/released/*/quick.tar.xz") for run in plan_in(path)["runs"]}
+    released = {run["cell"] for path in ROOT.glob("tests/stored/*/quick.tar.xz") for run in plan_in(path)["runs"]}
     assert released and released - planned == set()
 
 
@@ -420,7 +420,7 @@ def test_a_run_without_any_result_does_not_pass():
 
 
 def test_a_stored_grid_alone_has_its_amendments_and_figures_that_fit_a_phone(tmp_path):
-    with report.unpacked(ROOT / "tests/released/5e01ed61/quick.tar.xz") as records:
+    with report.unpacked(ROOT / "tests/stored/5e01ed61/quick.tar.xz") as records:
         assert reference.main(["--records", str(records), "--output", str(tmp_path / "records"), "--only=workers"]) == 0
     report.write_report(tmp_path, tmp_path)
     page = (tmp_path / "report.md").read_text()

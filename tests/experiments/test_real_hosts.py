@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from program import PRL, skip_without_open_mpi
 
-from experiments.machine.build import Build
-from experiments.machine.hosts import Host, HostsError, check_hosts, command_across, find_hosts, ranks_by_host
+from prl.study.machine.build import Build
+from prl.study.machine.hosts import Host, HostsError, check_hosts, command_across, find_hosts, ranks_by_host
 from experiments.subjects.local_ray import short_temporary_folder
 from prl.launcher import Child
 
@@ -19,7 +19,7 @@ HERE = [Host("localhost", 2)]
 
 @pytest.fixture(autouse=True)
 def no_name_is_looked_up(monkeypatch):
-    monkeypatch.setattr("experiments.machine.hosts._has_local_address", lambda name: False)
+    monkeypatch.setattr("prl.study.machine.hosts._has_local_address", lambda name: False)
 
 
 def found(hostfile=None):

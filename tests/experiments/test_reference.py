@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from experiments import reference
-from experiments.running.freshness import read_json
+from tools import reference
+from prl.study.running.freshness import read_json
 from prl.row_tables import read_with_tables
 
 

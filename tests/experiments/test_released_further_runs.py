@@ -5,11 +5,11 @@ from types import SimpleNamespace
 
 from program import ROOT
 
-from experiments.planning.runs import Run, Stage
-from experiments.running.freshness import read_json
-from experiments.running.settling import Settling
+from prl.study.planning.runs import Run, Stage
+from prl.study.running.freshness import read_json
+from prl.study.running.settling import Settling
 
-RELEASE = ROOT / "tests/released/96d99820"
+RELEASE = ROOT / "tests/stored/96d99820"
 
 
 def test_the_noted_runs_are_part_of_the_plan_again(tmp_path):

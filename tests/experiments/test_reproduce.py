@@ -18,10 +18,10 @@ from patience import HANG_SECONDS, PATIENCE_SECONDS, Patience, eventually
 from program import ROOT
 from small_task import FAKE_RUNNER, FEW_CELLS, FinishedChild, small_task
 
-from experiments.running.execution import Execution
-from experiments.running.progress import Progress
-from experiments.reproduce import Costs, estimates, execute, failed_cells, main, report
-from plots.records import load_records
+from prl.study.running.execution import Execution
+from prl.study.running.progress import Progress
+from prl.study.reproduce import Costs, estimates, execute, failed_cells, main, report
+from prl.report.records import load_records
 from prl.launcher import processes_of_session
 
 OPTIMUM_MISSING = "pendulum_optimum is not built"
@@ -105,7 +105,7 @@ def test_changed_source_of_the_optimum_makes_its_answer_stale(tmp_path: Path, mo
     task = small_task(tmp_path / "results", FEW_CELLS)
     source = tmp_path / "experiments" / "programs" / "pendulum_rollouts.hpp"
     source.parent.mkdir(parents=True)
-    monkeypatch.setattr("experiments.running.optimum.ROOT", tmp_path)
+    monkeypatch.setattr("prl.study.running.optimum.ROOT", tmp_path)
     names = set()
     for text in ("1", "2"):
         source.write_text(text, encoding="utf-8")
@@ -145,9 +145,9 @@ def test_a_failure_is_named_and_is_the_exit_status(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     task = small_task(tmp_path / "results", FEW_CELLS[:3], launches=1)
-    monkeypatch.setattr("experiments.reproduce.load_task", lambda _: task)
-    monkeypatch.setattr("experiments.reproduce.report", lambda *_, **__: None)
-    monkeypatch.setattr("experiments.running.execution.RUN_LIMIT", 1.0)  # other tests keep the machine busy
+    monkeypatch.setattr("prl.study.reproduce.load_task", lambda _: task)
+    monkeypatch.setattr("prl.study.reproduce.report", lambda *_, **__: None)
+    monkeypatch.setattr("prl.study.running.execution.RUN_LIMIT", 1.0)  # other tests keep the machine busy
     assert main([]) == 1
     assert capsys.readouterr().err == f"reproduce: pendulum_optimum failed: {OPTIMUM_MISSING}\n"
 
@@ -189,7 +189,7 @@ def test_runs_side_by_side_are_as_many_as_slots_and_share_the_machine(tmp_path: 
             under_way.add(self)
             at_once.append(len(under_way))
 
-    monkeypatch.setattr("experiments.running.execution.Child", Child)
+    monkeypatch.setattr("prl.study.running.execution.Child", Child)
     task = small_task(tmp_path / "results", FEW_CELLS, learning_seeds=5)
     curves = next(stage for stage in task.stages(Costs()) if stage.title == "learning curves")
     execution, due = Execution(task.build, task.records), {run.record for run in curves.runs}
@@ -212,7 +212,7 @@ def command(output: Path) -> list[str]:
     return [
         sys.executable,
         "-m",
-        "experiments.reproduce",
+        "prl.study.reproduce",
         "--profile",
         "smoke",
         "--prl",
@@ -295,7 +295,7 @@ def test_dry_run_knows_what_is_up_to_date(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     task = small_task(tmp_path / "results", FEW_CELLS[:3], launches=1)
-    monkeypatch.setattr("experiments.reproduce.load_task", lambda _: task)
+    monkeypatch.setattr("prl.study.reproduce.load_task", lambda _: task)
     execute(task)
     capsys.readouterr()
     assert main(["--dry-run"]) == 0

@@ -8,13 +8,13 @@ from pathlib import Path
 import pytest
 import synthetic
 
-from experiments.machine.build import Build
-from experiments.costs.calibration import StepCosts
-from experiments.criteria.definitions import load_experiments
-from experiments.planning.runs import Stage
-from experiments.planning.profile import load_profile
-from experiments.planning.study import study_named
-from experiments.planning.study import StudyCell
+from prl.study.machine.build import Build
+from prl.study.costs.calibration import StepCosts
+from prl.study.definitions import load_experiments
+from prl.study.planning.runs import Stage
+from prl.study.planning.profile import load_profile
+from prl.study.planning.study import study_named
+from prl.study.planning.study import StudyCell
 
 DEFAULT = study_named("rules")
 CELLS = DEFAULT.cells

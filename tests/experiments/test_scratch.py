@@ -5,7 +5,7 @@ from pathlib import Path
 from patience import HANG_SECONDS
 from program import PRL, skip_without_open_mpi
 
-from experiments.running.scratch import Scratch
+from prl.study.running.scratch import Scratch
 from prl.launcher import processes_of_session
 from prl.measuring.warm import WarmProgram
 

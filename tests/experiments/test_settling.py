@@ -7,10 +7,10 @@ from unittest import mock
 import pytest
 from small_task import FinishedChild, small_task
 
-from experiments.planning.study import load_study
-from experiments.reproduce import execute
-from experiments.running.settling import BUDGET_SECONDS
-from plots.records import load_records
+from prl.study.planning.study import load_study
+from prl.study.reproduce import execute
+from prl.study.running.settling import BUDGET_SECONDS
+from prl.report.records import load_records
 
 STUDY = """
 title = "close"
@@ -44,7 +44,7 @@ def settle(folder, firm_from, budget_factor=1.0, only="close", launch=FinishedCh
 
     (folder / "close.toml").write_text(STUDY)
     task = small_task(folder, [], [load_study(folder / "close.toml")], budget_factor=budget_factor)
-    with mock.patch("experiments.running.execution.Child", side_effect=launch) as child:
+    with mock.patch("prl.study.running.execution.Child", side_effect=launch) as child:
         execute(replace(task, only=(only,)), open_claims=open_claims)
     return {cell: list(runs) for cell, runs in load_records(task.records).runs.items()}, child.call_count
 
@@ -75,7 +75,7 @@ def test_an_interrupted_batch_is_finished_before_the_claim_is_judged_again(tmp_p
 
 def test_the_estimate_and_the_countdown_include_the_further_runs(tmp_path, capsys, monkeypatch):
     # The log reports the progress once a minute. The stand-in's runs take no time, so that interval is shortened too.
-    monkeypatch.setattr("experiments.running.progress._LOG_SECONDS", 0.0)
+    monkeypatch.setattr("prl.study.running.progress._LOG_SECONDS", 0.0)
     runs, _ = settle(tmp_path, firm_from=6)
     minutes, seconds, countdown = re.search(r"(\d+):(\d+) to go(.*)", capsys.readouterr().out, re.DOTALL).groups()
     assert 60 * int(minutes) + int(seconds) > BUDGET_SECONDS

@@ -7,9 +7,9 @@ from unittest import mock
 from program import ROOT
 from small_task import FinishedChild, small_task
 
-from experiments.planning.study import load_study, study_named
-from experiments.reproduce import execute
-from plots.records import load_records
+from prl.study.planning.study import load_study, study_named
+from prl.study.reproduce import execute
+from prl.report.records import load_records
 
 STUDY = """
 title = "shared"
@@ -59,7 +59,7 @@ def test_later_replicates_follow_the_three_tables(tmp_path):
     study, seen = study_named("ppo"), []
     cell = next(replace(cell, headline_replicates=1) for cell in study.cells if cell.name == "as_is.serial")
     task = small_task(tmp_path, [], [replace(study, cells=(cell,))], launches=3)
-    with mock.patch("experiments.running.execution.Child", FinishedChild):
+    with mock.patch("prl.study.running.execution.Child", FinishedChild):
         execute(task, lambda task: seen.extend(load_records(task.records).runs[cell.name]))
     assert (seen, list(load_records(task.records).runs[cell.name])) == ([1], [1, 2, 3])
 
@@ -76,7 +76,7 @@ def test_the_verdicts_are_settled_and_shown_before_the_rows_that_serve_no_claim(
         seen.append(set(load_records(task.records).runs))
         return {}
 
-    with mock.patch("experiments.running.execution.Child", FinishedChild):
+    with mock.patch("prl.study.running.execution.Child", FinishedChild):
         execute(task, show_headline=look, open_claims=look, show_verdicts=look)
         assert seen == [{serial.name}, {serial.name, "claim"}, {serial.name, "claim"}]
         assert "context" in load_records(task.records).runs

@@ -10,9 +10,9 @@ from types import SimpleNamespace
 import pytest
 from small_task import FinishedChild, small_task
 
-from experiments import reproduce
-from experiments.planning.study import load_study
-from experiments.running import execution
+from prl.study import reproduce
+from prl.study.planning.study import load_study
+from prl.study.running import execution
 from prl import machine_load
 
 STUDY = """

@@ -7,10 +7,10 @@ import pytest
 import synthetic
 from small_task import FinishedChild, small_task
 
-from experiments import reference
-from experiments.reproduce import execute
+from tools import reference
+from prl.study.reproduce import execute
 from plots.pages.stale import stale_text
-from plots.records import load_records
+from prl.report.records import load_records
 from plots.verdicts.material import gather
 
 WAIT = {"wait.serial", "wait.mpi-2"}
@@ -29,7 +29,7 @@ def measure(tmp_path, monkeypatch):
                 if fails not in command:
                     super().__init__(command, timeout_seconds)
 
-        monkeypatch.setattr("experiments.running.execution.Child", Child)
+        monkeypatch.setattr("prl.study.running.execution.Child", Child)
         monkeypatch.setattr(synthetic, "BUILD", synthetic.BUILD | {"commit": commit, "source_digest": commit})
         task = small_task(tmp_path, sorted(cells), **profile)
         execute(replace(task, build=replace(task.build, build=synthetic.BUILD), only=only))

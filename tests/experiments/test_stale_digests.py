@@ -3,10 +3,10 @@
 import json
 import shutil
 
-from experiments.running.digest_check import check_digests
-from experiments.running.freshness import read_json
+from prl.study.running.digest_check import check_digests
+from prl.study.running.freshness import read_json
 from plots.pages.quick import REFERENCE
-from plots.records.archive import unpacked
+from prl.report.records.archive import unpacked
 
 
 def test_records_of_an_earlier_build_count_as_unchecked(tmp_path):

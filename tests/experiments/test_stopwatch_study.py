@@ -8,9 +8,9 @@ import pytest
 from program import PRL
 
 import prl
-from experiments.machine.build import describe_build
-from experiments.planning.runner_check import ask_runner
-from experiments.planning.study import study_named
+from prl.study.machine.build import describe_build
+from prl.study.planning.runner_check import ask_runner
+from prl.study.planning.study import study_named
 
 STUDY = study_named("long_training")
 SERIAL = {cell.group: cell for cell in STUDY.cells if cell.name.endswith("-serial")}

@@ -11,19 +11,19 @@ import pytest
 import synthetic
 from program import ROOT
 
-from experiments.planning import study
-from experiments.machine.build import Build
-from experiments.costs.calibration import StepCosts
-from experiments.criteria.definitions import Experiment
-from experiments.criteria.documents import load_documents
-from experiments.running.execution import Execution
-from experiments.planning.profile import load_profile, profile_names
-from experiments.planning.quick import studies_of_profile
-from experiments.planning.study import Study, StudyCell, load_studies, load_study
+from prl.study.planning import study
+from prl.study.machine.build import Build
+from prl.study.costs.calibration import StepCosts
+from prl.study.definitions import Experiment
+from prl.study.documents import load_documents
+from prl.study.running.execution import Execution
+from prl.study.planning.profile import load_profile, profile_names
+from prl.study.planning.quick import studies_of_profile
+from prl.study.planning.study import Study, StudyCell, load_studies, load_study
 from plots.pages.section import section_blocks
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Block, Paragraph
-from plots.studies import claims_of
+from plots import claims_of
 
 EXAMPLE = """
 title = "An example"
@@ -121,7 +121,7 @@ def test_refused_cells_are_left_out_with_the_reason_of_the_runner(example: Study
 
 def test_other_programs_say_themselves_why_they_cannot_be_run(example: Study, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(study, "why", lambda _build, options: f"no link of {options['bandwidth']}", raising=False)
-    cell = replace(cell_named(example, "example.others-link"), unavailable="experiments.planning.study:why")
+    cell = replace(cell_named(example, "example.others-link"), unavailable="prl.study.planning.study:why")
     assert cell.reason_unavailable(build()) == "no link of 100"
 
 

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 from program import PRL, ROOT
 
-from experiments import reproduce
-from experiments.planning.study import study_named
-from experiments.running.tuning import FILE_NAME, RATES, best_rate, rates_to_try
+from prl.study import reproduce
+from prl.study.planning.study import study_named
+from prl.study.running.tuning import FILE_NAME, RATES, best_rate, rates_to_try
 
 STUDY = """
 [groups.small]

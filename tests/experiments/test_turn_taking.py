@@ -11,8 +11,8 @@ import pytest
 from patience import HANG_SECONDS, eventually
 from program import PRL, ROOT
 
-from experiments import reproduce
-from experiments.running.expected_digests import digest_of_run, serial_equivalent
+from prl.study import reproduce
+from prl.study.running.expected_digests import digest_of_run, serial_equivalent
 from prl.launcher import processes_of_session
 from prl.measuring import turn_taking
 from prl.measuring.turn_taking import Launch, TurnTaking

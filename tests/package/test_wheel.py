@@ -157,7 +157,7 @@ def test_it_times_whole_rounds_and_says_where_the_other_benchmarks_are(call, tmp
 def test_it_plans_the_quick_profile_and_has_its_digests_and_its_reference(call, installed):
     assert "workers.grid_sac-serial" in call("prl", "reproduce", "--profile", "quick", "--dry-run").stdout
     (suite,) = installed.parent.glob("lib/*/site-packages/prl/_native/lib")
-    script = "from plots.pages.quick import REFERENCE; from experiments.running.expected_digests import FILE"
+    script = "from plots.pages.quick import REFERENCE; from prl.study.running.expected_digests import FILE"
     call("python", "-c", f"{script}; assert REFERENCE.is_file() and FILE.is_file()", PYTHONPATH=str(suite))
     assert (suite / "results/reference/verdicts_by_cpu.csv").is_file()
 

@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from plots.estimates.checks import bound_faults
+from prl.report.estimates.checks import bound_faults
 from plots.pages.answers import decidable_claims, tally_table
 from plots.pages.parts import with_parts
 from plots.render.blocks import Row, Table

@@ -9,7 +9,7 @@ from model_study import study_and_records
 from plots.pages import recommendation
 from plots.pages.problem_answer import problem_answer
 from plots.pages.standard.groups import groups_of
-from plots.records import load_records
+from prl.report.records import load_records
 
 STUDY = """
 [groups.g]

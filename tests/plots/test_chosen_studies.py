@@ -9,11 +9,11 @@ import pytest
 from program import ROOT
 from traced_intervals import formatted_intervals, untraced
 
-from plots.records.archive import unpacked
-from plots.report import main
+from prl.report.records.archive import unpacked
+from prl.report.command import main
 from prl.row_tables import read_with_tables
 
-RELEASED = ROOT / "tests/released/4d877aed"
+RELEASED = ROOT / "tests/stored/4d877aed"
 
 
 @pytest.fixture

@@ -5,12 +5,12 @@ import math
 import pytest
 from program import ROOT
 
-from plots.estimates.target_window import window_of
+from prl.report.estimates.target_window import window_of
 from plots.pages.standard.commands import recommendation
 from plots.pages.standard.groups import groups_of
 from plots.pages.standard.notes import limits
 from plots.pages.standard.tables import marks
-from plots.records import load_records
+from prl.report.records import load_records
 from plots.render.blocks import Command
 
 NO_TARGET = {"steps_unit": "stated", "curve": []}
@@ -27,7 +27,7 @@ def steps_to_100(*runs):
 
 
 def group_with(one=(), two=(), pairs=None):
-    records = load_records(ROOT / "tests/released/da23f242/commands.tar.xz")
+    records = load_records(ROOT / "tests/stored/da23f242/commands.tar.xz")
     for workers, fields in enumerate((one, two), 1):
         cell = f"study.commands-sleeper-{workers}"
         records.runs[cell] = dict(list(records.runs[cell].items())[:pairs])

@@ -7,14 +7,14 @@ from dataclasses import asdict
 
 import pytest
 
-from experiments.planning.comparison import load_comparisons
-from plots.estimates.estimates import Estimates
-from plots.estimates.export import declared_estimates, estimates_document
-from plots.estimates.fastest import fastest
-from plots.estimates.measured import FAILED_CHECK
-from plots.estimates.pairing import ratio_in_pairs
-from plots.records import RecordSet
-from plots.records.method import Method
+from prl.study.planning.comparison import load_comparisons
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.export import declared_estimates, estimates_document
+from prl.report.estimates.fastest import fastest
+from prl.report.estimates.measured import FAILED_CHECK
+from prl.report.estimates.pairing import ratio_in_pairs
+from prl.report.records import RecordSet
+from prl.report.records.method import Method
 from plots.render.formats import interval
 from plots.verdicts import Kind, all_of, any_of, by_parts, judge_above, judge_below
 

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from experiments.planning.study import study_named
-from plots.records import RecordSet
+from prl.study.planning.study import study_named
+from prl.report.records import RecordSet
 from plots.render.blocks import Table
 from plots.verdicts.controls import GAIN, LOSS, NO_GAIN, control_table
 from plots.verdicts.rules import Rules

@@ -3,7 +3,7 @@
 import pytest
 from matplotlib.figure import Figure
 
-from plots.figures.interval_figure import Dot, _draw_dot, mark_cut_interval
+from prl.report.figures.interval_figure import Dot, _draw_dot, mark_cut_interval
 from prl.statistics import Estimate
 
 

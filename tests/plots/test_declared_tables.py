@@ -8,10 +8,10 @@ import statistics
 import pytest
 from program import ROOT
 
-from experiments.planning.study import load_study
-from plots.estimates.export import declared_estimates
-from plots.estimates.measured import Measured
-from plots.records import RecordSet
+from prl.study.planning.study import load_study
+from prl.report.estimates.export import declared_estimates
+from prl.report.estimates.measured import Measured
+from prl.report.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.data import table_csv
 from plots.render.formats import censored_interval, inline, interval, number, percent, percent_interval

@@ -7,10 +7,10 @@ import pytest
 from program import ROOT
 
 from plots.pages.standard.groups import groups_of
-from plots.records import load_records
-from plots.report import write_report
+from prl.report.records import load_records
+from prl.report.command import write_report
 
-RETURNS = ROOT / "tests/released/4d877aed/returns"
+RETURNS = ROOT / "tests/stored/4d877aed/returns"
 
 
 def test_the_folder_is_redrawn_with_its_returns(tmp_path):
@@ -29,4 +29,4 @@ def test_a_cell_without_runs_has_the_mode_that_a_later_plan_would_give_it():
 
     early = modes(RETURNS)
     assert early["real_workloads.cheetah-mpi"][1] == 2
-    assert early.items() <= modes(ROOT / "tests/released/4d877aed/records").items()
+    assert early.items() <= modes(ROOT / "tests/stored/4d877aed/records").items()

@@ -1,7 +1,7 @@
 """The list of the runs that failed."""
 
 from plots.pages.run import failure_blocks
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.markdown import render_markdown
 
 

@@ -6,18 +6,18 @@ from dataclasses import replace
 import pytest
 from matplotlib.text import Text
 
-from experiments.criteria.documents import load_documents
-from experiments.planning.study import study_named
-from plots.figures.curves import Line, Panel, line_through, lines_figure
-from plots.figures.drawing import BLUE, MODE_COLOURS
-from plots.figures.interval_figure import interval_figure
-from plots.figures.stacked_bars import bars_figure
+from prl.study.documents import load_documents
+from prl.study.planning.study import study_named
+from prl.report.figures.curves import Line, Panel, line_through, lines_figure
+from prl.report.figures.drawing import BLUE, MODE_COLOURS
+from prl.report.figures.interval_figure import interval_figure
+from prl.report.figures.stacked_bars import bars_figure
 from plots.pages.grid import grid_of, grids_figure
 from plots.pages.grid_losses import grid_loss_figure
 from plots.render.html import render_html
 from plots.render.markdown import render_markdown
-from plots.studies import schedules, three_ways
-from plots.studies.ppo.timing_figures import speedup_figure
+from plots import schedules, three_ways
+from plots.ppo.timing_figures import speedup_figure
 from prl.statistics import Estimate
 
 

@@ -5,7 +5,7 @@ import pytest
 from plots.render.blocks import Row, Table
 from plots.render.formats import hundredths_with_interval, percent_interval, with_interval
 from plots.render.html import render_html
-from plots.render.latex import render_latex
+from prl.report.render.latex import render_latex
 from plots.render.markdown import render_markdown
 from plots.render.terminal import render_table
 from prl.measuring.estimates import typical

@@ -11,7 +11,7 @@ from plots.pages import front_page, quick
 from plots.pages.grid import grid_of
 from plots.pages.grid_summary import largest_transfer_sentence
 from plots.pages.standard import stopwatch
-from plots.records import load_records
+from prl.report.records import load_records
 
 
 @pytest.fixture(scope="module")
@@ -62,7 +62,7 @@ def test_noise_fails_no_check_of_the_quick_run_and_an_impossible_speedup_does(ro
 
 def test_a_run_without_the_headline_gives_no_excerpt():
     with pytest.raises(ValueError, match="headline"):
-        front_page.quick_output(ROOT / "tests/released/5e01ed61/quick.tar.xz")
+        front_page.quick_output(ROOT / "tests/stored/5e01ed61/quick.tar.xz")
 
 
 def test_the_quick_page_draws_learning_and_scaling(redrawn):

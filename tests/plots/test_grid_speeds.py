@@ -12,7 +12,7 @@ from plots.pages.grid import grid_of, unlike_rounds
 from plots.pages.grid_speeds import speed_blocks
 from plots.pages.quick import REFERENCE
 from plots.pages.stopwatch import STOPWATCH, with_stopwatch_link
-from plots.records import load_records
+from prl.report.records import load_records
 from plots.render.html import render_html
 from plots.render.markdown import render_markdown
 

@@ -6,10 +6,10 @@ import numpy as np
 import pytest
 from scipy import stats
 
-from experiments.planning.comparison import declarations_of
-from plots.estimates.checks import OUT_OF_TURN
-from plots.estimates.estimates import Estimates
-from plots.records import RecordSet
+from prl.study.planning.comparison import declarations_of
+from prl.report.estimates.checks import OUT_OF_TURN
+from prl.report.estimates.estimates import Estimates
+from prl.report.records import RecordSet
 from prl.measuring.estimates import independent_values
 
 SPEEDUP = {"id": "speedup", "quantity": "steps_per_second", "subjects": "fast", "baseline": "serial"}

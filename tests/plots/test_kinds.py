@@ -6,16 +6,16 @@ from dataclasses import asdict, replace
 
 import pytest
 
-from experiments.criteria import kinds
-from experiments.criteria.quantities import QUANTITY_KINDS
-from experiments.planning.comparison import Declaration
-from experiments.planning.configuration import named_function
-from plots import difference
-from plots.estimates.checks import OUT_OF_TURN
-from plots.estimates.declared import declarations, declared_tables
-from plots.estimates.estimates import Estimates
-from plots.estimates.measured import FAILED_CHECK
-from plots.records import RecordSet
+from prl.study import kinds
+from prl.study.quantities import QUANTITY_KINDS
+from prl.study.planning.comparison import Declaration
+from prl.study.planning.configuration import named_function
+from prl.report import difference
+from prl.report.estimates.checks import OUT_OF_TURN
+from prl.report.estimates.declared import declarations, declared_tables
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.measured import FAILED_CHECK
+from prl.report.records import RecordSet
 from plots.render.formats import with_interval
 from plots.verdicts import not_run
 from plots.verdicts.material import Material, gather

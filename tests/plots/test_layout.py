@@ -5,7 +5,7 @@ import re
 
 from program import ROOT
 
-from experiments.planning.study import FOLDER
+from prl.study.planning.study import FOLDER
 
 PLOTS = ROOT / "plots"
 SOURCES = sorted(PLOTS.rglob("*.py"))

@@ -7,13 +7,13 @@ from typing import Any
 
 import pytest
 
-from experiments.criteria.definitions import load_experiments
-from experiments.criteria.documents import load_documents
-from plots.studies.ppo.learning import Crossing, Learning, evaluations, judge_effect, steps_to
-from plots.records.method import Method
-from plots.records import RecordSet
-from plots.studies.ppo.claims import judge_c3
-from plots.studies.ppo.convergence_tables import composed_seconds, judge_row
+from prl.study.definitions import load_experiments
+from prl.study.documents import load_documents
+from plots.ppo.learning import Crossing, Learning, evaluations, judge_effect, steps_to
+from prl.report.records.method import Method
+from prl.report.records import RecordSet
+from plots.ppo.claims import judge_c3
+from plots.ppo.convergence_tables import composed_seconds, judge_row
 from prl.statistics import Estimate
 
 

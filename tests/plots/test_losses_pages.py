@@ -12,10 +12,10 @@ import pytest
 from model_study import SWEEP, blocks_of, estimates_of, page_of, study_and_records
 from scripted_accounting import SHARES, WORK, accounting, thread
 
-from experiments.running import packing
+from prl.study.running import packing
 from plots import report
-from plots.estimates.export import declared_estimates
-from plots.estimates.losses import LOSS_COMPARISONS
+from prl.report.estimates.export import declared_estimates
+from prl.report.estimates.losses import LOSS_COMPARISONS
 from plots.pages import quick
 from plots.pages.grid_losses import main_loss
 from plots.render.blocks import Answer, Figure, Table

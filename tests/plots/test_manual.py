@@ -13,13 +13,13 @@ from benchmarks.compare.groups import read_measured
 from benchmarks.targets import bridge, peak, whole_runs
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from experiments.running.freshness import write_json
+from prl.study.running.freshness import write_json
 from plots.pages import manual
 from plots.pages.grid import grid_of
 from plots.pages.mode_limits import mode_limit_tables, speedup_limit
-from plots.readme import COMPARE_SAMPLES, ROOT, manual_pages
-from plots.records import load_records
-from plots.records.archive import unpacked
+from tools.readme import COMPARE_SAMPLES, ROOT, manual_pages
+from prl.report.records import load_records
+from prl.report.records.archive import unpacked
 from plots.render.formats import interval, number
 from plots.render.markdown import render_markdown
 from prl.statistics import Estimate
@@ -27,7 +27,7 @@ from prl.statistics import Estimate
 
 def test_the_manual_has_the_tables_of_the_stored_samples() -> None:
     for page, text in manual_pages().items():
-        assert page.read_text() == text, "run python -m plots.readme"
+        assert page.read_text() == text, "run python -m tools.readme"
 
 
 def test_the_stored_timings_give_the_speedups_in_the_manual() -> None:
@@ -131,7 +131,7 @@ def test_the_limit_of_four_workers(mode, collection_share, cores, limit) -> None
 
 
 def test_every_mode_of_the_stored_grid_has_its_speedup_over_its_limit() -> None:
-    records = load_records(ROOT / "tests/released/5e01ed61/quick.tar.xz")
+    records = load_records(ROOT / "tests/stored/5e01ed61/quick.tar.xz")
     grid = grid_of(records)
     _, table = mode_limit_tables(records)
     shares = {row.cells[0]: row.cells[1:] for row in table.rows}

@@ -6,9 +6,9 @@ import numpy as np
 import pytest
 from scipy import optimize, stats
 
-from plots.records import RecordSet
-from plots.records.method import Method
-from plots.studies.ppo.learning import HELD, Learning
+from prl.report.records import RecordSet
+from prl.report.records.method import Method
+from plots.ppo.learning import HELD, Learning
 from plots.verdicts import Kind, Verdict, any_of, judge_figure
 from plots.verdicts.rules import Rules
 from prl.statistics import Estimate

@@ -5,13 +5,13 @@ import re
 
 import pytest
 
-from experiments.planning.comparison import declarations_of
-from experiments.planning.page import Outline
-from experiments.planning.table import tables_of
-from plots.estimates.estimates import Estimates
-from plots.estimates.measured import Measured
+from prl.study.planning.comparison import declarations_of
+from prl.study.planning.page import Outline
+from prl.study.planning.table import tables_of
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.measured import Measured
 from plots.pages.outline import findings
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.cells import NOT_REACHED, NOTHING
 from plots.render.data import table_csv
 from plots.render.formats import estimate_cells, with_interval

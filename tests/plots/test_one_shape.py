@@ -8,8 +8,8 @@ import pytest
 from program import ROOT
 
 from plots import report
-from plots.figures.compact_svg import compact_svg
-from plots.figures.interval_figure import Dot, dots_figure
+from prl.report.figures.compact_svg import compact_svg
+from prl.report.figures.interval_figure import Dot, dots_figure
 from plots.pages import quick
 from plots.pages.grid import GPU, csv_label, grid_of
 from plots.pages.grid_answer import answer_blocks
@@ -17,8 +17,8 @@ from plots.pages.grid_summary import communication_table, convergence_table, lar
 from plots.pages.screen import screen_text
 from plots.pages.standard.groups import load_warning
 from plots.pages.study import build_page
-from plots.readme import REFERENCE
-from plots.records.archive import unpacked
+from tools.readme import REFERENCE
+from prl.report.records.archive import unpacked
 from plots.render.blocks import Table, all_blocks
 from plots.render.html import render_html
 from plots.verdicts.material import gather
@@ -27,7 +27,7 @@ from prl.statistics import Estimate
 
 THREE_TABLES = ["Speedup", "Convergence", "Communication"]
 # A quick run without the headline prints the grid's tables in its place.
-WITHOUT_HEADLINE = ROOT / "tests/released/5e01ed61/quick.tar.xz"
+WITHOUT_HEADLINE = ROOT / "tests/stored/5e01ed61/quick.tar.xz"
 
 
 @pytest.fixture(scope="module")

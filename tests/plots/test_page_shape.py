@@ -7,8 +7,8 @@ from unittest import mock
 import pytest
 from program import ROOT
 
-from experiments.planning.study import load_studies
-from plots.estimates.measured import Measured
+from prl.study.planning.study import load_studies
+from prl.report.estimates.measured import Measured
 from plots.pages.amendments import amendments_page
 from plots.pages.not_run import not_run_blocks
 from plots.pages.outline import PLACE, Outline, findings
@@ -27,7 +27,7 @@ AMENDMENTS = {"D4.c1": [AMENDMENT], "D4.speed": [AMENDMENT]}
 
 @pytest.fixture(scope="module")
 def material():
-    return gather(ROOT / "tests/released/4d877aed/records")
+    return gather(ROOT / "tests/stored/4d877aed/records")
 
 
 def rows_of(blocks):

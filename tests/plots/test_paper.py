@@ -6,12 +6,12 @@ import pytest
 from matplotlib import pyplot as plt
 
 from plots import report
-from plots.figures.drawing import BLUE, ORANGE, figure_options, legend_label, style, svg_bytes
-from plots.figures.user_style import read_style
+from prl.report.figures.drawing import BLUE, ORANGE, figure_options, legend_label, style, svg_bytes
+from prl.report.figures.user_style import read_style
 from plots.render.blocks import Row, Table
 from plots.render.formats import interval
-from plots.render.latex import render_latex
-from plots.render.latex_text import inline
+from prl.report.render.latex import render_latex
+from prl.report.render.latex_text import inline
 from plots.render.text import literal
 from prl.statistics import Estimate
 

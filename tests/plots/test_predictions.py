@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from plots.studies.hosts import link as hosts
-from plots.studies.simulated_scaling.simulation import Work, document_speedups, exchange_seconds, fit_rounds, own_speedups, round_seconds
+from plots.hosts import link as hosts
+from plots.simulated_scaling.simulation import Work, document_speedups, exchange_seconds, fit_rounds, own_speedups, round_seconds
 
 
 def count(size: int, messages: int, transfer: float = 0.0, waiting: float = 0.0) -> dict[str, Any]:

@@ -9,18 +9,18 @@ import pytest
 from program import ROOT
 
 from plots import report
-from plots.estimates.measured import Measured
+from prl.report.estimates.measured import Measured
 from plots.pages import machines, quick
 from plots.pages.machine_curves import Machine
 from plots.pages.machine_ranking import headline_of, ranking_table, stored_headlines
 from plots.pages.screen import headline_text
 from plots.pages.standard import whole_runs
 from plots.pages.stopwatch import timed_trainings
-from plots.records import load_records
+from prl.report.records import load_records
 from plots.render.footnote import ROUGH_NOTE
 
 pytestmark = pytest.mark.usefixtures("no_drawing")
-RUN = ROOT / "tests/released/74091d9e/quick.tar.xz"
+RUN = ROOT / "tests/stored/74091d9e/quick.tar.xz"
 STOPWATCH = ROOT / "results/reference/stopwatch"
 
 

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from plots.estimates.measured import Measured
+from prl.report.estimates.measured import Measured
 from plots.pages import quick
 from plots.pages.quoted_figures import figures_without_estimate, with_current_figures
 

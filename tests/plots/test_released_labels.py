@@ -4,11 +4,11 @@ from types import SimpleNamespace
 
 from program import ROOT
 
-from plots.estimates.measured import Measured
+from prl.report.estimates.measured import Measured
 from plots.pages import scaling_curve
 from plots.pages.grid import GPU, Grid, grid_caveats, grid_of
 from plots.pages.quick import REFERENCE
-from plots.records import load_records
+from prl.report.records import load_records
 from prl.modes import MODES
 
 LABELS = {
@@ -38,7 +38,7 @@ def rows_that_timed_other_rounds(path):
 
 
 def test_asynchronous_rows_are_distrusted_only_if_they_timed_more_rounds_than_the_serial_run():
-    assert rows_that_timed_other_rounds(ROOT / "tests/released/fe86b803/quick.tar.xz") == {
+    assert rows_that_timed_other_rounds(ROOT / "tests/stored/fe86b803/quick.tar.xz") == {
         ("asynchronous threads", "PPO, HalfCheetah-v5"),
         ("asynchronous threads", "PPO, Acrobot-v1 in Python"),
     }

@@ -7,9 +7,9 @@ import pytest
 from program import ROOT, read_json
 from released_columns import changed_headers
 
-from plots.report import write_report
+from prl.report.command import write_report
 
-RELEASE = ROOT / "tests/released/fe86b803"
+RELEASE = ROOT / "tests/stored/fe86b803"
 # The ideal speedup of the pipelined and asynchronous rows is now limited by the cores, which changes these losses.
 CHANGED_LOSSES = {
     "pendulum": ("serial", "uneven", "transfer", "synchronisation", "slower_work"),

@@ -17,19 +17,19 @@ from program import ROOT
 from markdown_it import MarkdownIt
 from small_task import REPORT_CELLS, execute_at_once, small_task
 
-from experiments import reference
-from experiments.check_report import main as check_report
-from experiments.check_report import missing
-from experiments.criteria.definitions import load_experiments
-from experiments.criteria.documents import load_documents
-from experiments.planning.study import FOLDER, study_named
-from plots.records import RecordSet, load_records
-from plots.report import gather, write_report
-from plots.report import main as report_main
-from plots.studies.ppo.bits import agreements
-from plots.studies.ppo.claims import judge_claims
-from plots.studies.ppo.communication_tables import judged_table
-from plots.studies.ppo.speed_tables import speed_rows
+from tools import reference
+from tools.check_report import main as check_report
+from tools.check_report import missing
+from prl.study.definitions import load_experiments
+from prl.study.documents import load_documents
+from prl.study.planning.study import FOLDER, study_named
+from prl.report.records import RecordSet, load_records
+from prl.report.command import gather, write_report
+from prl.report.command import main as report_main
+from plots.ppo.bits import agreements
+from plots.ppo.claims import judge_claims
+from plots.ppo.communication_tables import judged_table
+from plots.ppo.speed_tables import speed_rows
 from plots.verdicts.summary import summary_table
 from plots.verdicts import OVERSUBSCRIBED, Kind
 
@@ -74,7 +74,7 @@ def files(folder: Path) -> dict[str, bytes]:
 REDRAW = """
 import sys
 from matplotlib.figure import Figure
-from plots.report import main
+from prl.report.command import main
 
 records, whole, one_study = sys.argv[1:]
 savefig, Figure.savefig = Figure.savefig, lambda *_, **__: None
@@ -267,7 +267,7 @@ def no_studies(monkeypatch: pytest.MonkeyPatch) -> None:
     """These records have no runs of the other studies, or of the documents' own programs."""
     studies = [study_named(name) for name in ("ppo", "reinforce", "rules")]
     studies = [replace(one, tables=tuple(name for name in one.tables if ".program" not in name)) for one in studies]
-    monkeypatch.setattr("experiments.check_report.load_studies", lambda: studies)
+    monkeypatch.setattr("tools.check_report.load_studies", lambda: studies)
 
 
 @pytest.mark.usefixtures("no_studies")

@@ -11,12 +11,12 @@ from matplotlib import pyplot as plt
 from program import ROOT
 
 from plots import report
-from plots.figures.drawing import style, svg_bytes
-from plots.records.archive import unpacked
+from prl.report.figures.drawing import style, svg_bytes
+from prl.report.records.archive import unpacked
 from plots.verdicts.material import gather
 from prl.row_tables import read_with_tables
 
-RELEASED = ROOT / "tests/released/4d877aed"
+RELEASED = ROOT / "tests/stored/4d877aed"
 RUN = "workers.native-serial.1-*"
 
 

@@ -9,11 +9,11 @@ from plots.pages import quick
 from plots.pages.settings import steal_sentences
 from plots.pages.shape import NO_ANSWER
 from plots.pages.stored import with_stored_answer
-from plots.records import load_records
-from plots.records.stored import STORED
+from prl.report.records import load_records
+from prl.report.records.stored import STORED
 from plots.render.blocks import Paragraph
 from plots.render.markdown import render_markdown
-from plots.render.processes import results_of_jobs
+from prl.report.render.processes import results_of_jobs
 from plots.render.text import Link
 
 

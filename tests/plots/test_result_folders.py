@@ -16,11 +16,11 @@ from program import ROOT
 from released_columns import changed_headers
 from traced_intervals import formatted_intervals, untraced
 
-from experiments.check_report import missing
-from experiments.planning.runs import Stage
-from experiments.planning.study import EARLIER_FOLDER, load_studies, study_named
-from experiments.planning.task import Task
-from plots import difference
+from tools.check_report import missing
+from prl.study.planning.runs import Stage
+from prl.study.planning.study import EARLIER_FOLDER, load_studies, study_named
+from prl.study.planning.task import Task
+from prl.report import difference
 from plots.pages.answers import decidable_claims, stated_claims
 from plots.pages.claim_sentences import FINDINGS, INSTEAD, measurement_sentence
 from plots.pages.front_page import timed_table
@@ -34,21 +34,21 @@ from plots.pages.stopwatch import timed_trainings
 from plots.pages.study import build_page
 from plots.pages.unequal_cores import unequal_cores_note
 from plots.pages.verdict_table import reason_cell
-from plots.readme import README, REFERENCE, published_files
+from tools.readme import README, REFERENCE, published_files
 from plots.render.formats import NOTHING, inline_cell
 from plots.render.markdown import render_markdown
 from plots.render.text import plain
-from plots.report import terminal_text, write_report
-from plots.studies import claims_of
-from plots.studies.ppo import report_tables
-from plots.studies.workers import precision
+from prl.report.command import terminal_text, write_report
+from plots import claims_of
+from plots.ppo import report_tables
+from plots.workers import precision
 from plots.verdicts import Kind, not_run
 from plots.verdicts.amendments import amendments_of
 from plots.verdicts.export import verdict_data
 from plots.verdicts.material import gather, judge_study
 from plots.verdicts.rules import Rules, initial_weights_note
 
-RELEASED = ROOT / "tests/released/f21396c9/records"
+RELEASED = ROOT / "tests/stored/f21396c9/records"
 
 
 @pytest.fixture(scope="module")
@@ -83,7 +83,7 @@ def test_a_released_folder_opens_whole_and_is_judged_by_both_criteria(tmp_path, 
 
 
 def test_records_of_the_second_release_get_the_corrected_verdicts():
-    claims = {claim.id: claim for claim in gather(ROOT / "tests/released/1ba96ee3/records").claims}
+    claims = {claim.id: claim for claim in gather(ROOT / "tests/stored/1ba96ee3/records").claims}
     # That release did not run the documents' own programs, so prl's timings are shown and decide nothing.
     assert [claims[name].verdict.kind.value for name in ("D4.c4", "D0.c1")] == ["not comparable", "not run"]
     assert all(any(row.n for row in claims[name].evidence) for name in ("D4.c4", "D0.c1"))
@@ -92,7 +92,7 @@ def test_records_of_the_second_release_get_the_corrected_verdicts():
 
 
 def test_the_tables_of_an_earlier_release_have_what_it_measured_and_no_more():
-    material = gather(ROOT / "tests/released/1ba96ee3/records")
+    material = gather(ROOT / "tests/stored/1ba96ee3/records")
     answered = report_tables.speeds(material.experiments, material.documents, material.records, name="speed")
     speedup = answered.table.without("reason")
     assert not any("design" in column or "Ray" in column for column in speedup.columns[:-1])
@@ -107,7 +107,7 @@ def amendments(reference):
 def test_the_readme_its_figure_and_the_manual_show_the_stored_results(reference, amendments):
     files = published_files(reference, amendments)
     assert README in files and any(path.suffix == ".svg" for path in files)
-    assert [path.name for path, text in files.items() if path.read_text() != text] == [], "run python -m plots.readme"
+    assert [path.name for path, text in files.items() if path.read_text() != text] == [], "run python -m tools.readme"
 
 
 def test_the_table_of_sleeping_steps_also_gives_the_speedup_with_real_ones(reference):
@@ -134,8 +134,8 @@ def redrawn(reference, tmp_path_factory):
     folder = tmp_path_factory.mktemp("redrawn")
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(Figure, "savefig", lambda *_, **__: None)
-        patch.setattr("plots.report.gather", lambda _: reference)
-        patch.setattr("plots.report.amendments_of", lambda _: {})
+        patch.setattr("prl.report.command.gather", lambda _: reference)
+        patch.setattr("prl.report.command.amendments_of", lambda _: {})
         (folder / "printed.txt").write_text(write_report(REFERENCE, folder).replace(str(folder), "results/default"))
     return folder
 
@@ -244,7 +244,7 @@ def test_every_released_table_keeps_its_file_and_the_order_of_its_columns(redraw
 @pytest.mark.parametrize(
     ("study", "records"),
     [
-        ("long_training", "tests/released/da23f242/long_training"),
+        ("long_training", "tests/stored/da23f242/long_training"),
         ("learning_at_scale", "results/reference/full-amd-epyc-avx2-2-cores/learning_at_scale/records"),
     ],
 )
@@ -390,10 +390,10 @@ def test_every_page_warns_of_assumed_and_of_unequal_cores(tmp_path, monkeypatch,
     assert not unequal_cores_note(material.records)
     for record in material.records.runs["as_is.serial"].values():
         record["unequal_cores"] = True
-    monkeypatch.setattr("plots.report.gather", lambda _: replace(material, studies=material.studies[:1]))
-    monkeypatch.setattr("plots.report.overview_blocks", lambda *_: [])
-    monkeypatch.setattr("plots.report.verdict_data", lambda *_: {})
-    monkeypatch.setattr("plots.report.amendments_of", lambda _: {})
+    monkeypatch.setattr("prl.report.command.gather", lambda _: replace(material, studies=material.studies[:1]))
+    monkeypatch.setattr("prl.report.command.overview_blocks", lambda *_: [])
+    monkeypatch.setattr("prl.report.command.verdict_data", lambda *_: {})
+    monkeypatch.setattr("prl.report.command.amendments_of", lambda _: {})
     assert "void" in write_report(RELEASED, tmp_path, with_claims=False)
     assert all("void" in page.read_text() for page in [*tmp_path.rglob("*.md"), tmp_path / "report.html"])
     note = unequal_cores_note(material.records)

@@ -2,9 +2,9 @@
 
 from types import SimpleNamespace
 
-from experiments.planning.quick import QUICK, studies_of_profile
-from experiments.planning.study import load_studies
-from plots.estimates.measured import Measured
+from prl.study.planning.quick import QUICK, studies_of_profile
+from prl.study.planning.study import load_studies
+from prl.report.estimates.measured import Measured
 from plots.pages import scaling_curve
 
 

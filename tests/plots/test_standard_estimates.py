@@ -14,8 +14,8 @@ from model_study import (
     study_and_records,
 )
 
-from experiments.criteria.quantities import QUANTITIES
-from plots.estimates.export import declared_estimates
+from prl.study.quantities import QUANTITIES
+from prl.report.estimates.export import declared_estimates
 from plots.pages.standard.answer import answer
 from plots.pages.standard.curves import scaling_curves
 from plots.pages.standard.groups import groups_of

@@ -15,7 +15,7 @@ from model_study import (
     study_and_records,
 )
 
-from plots.figures.drawing import MODE_COLOURS, OTHER_COLOURS, figure_options, mode_colour
+from prl.report.figures.drawing import MODE_COLOURS, OTHER_COLOURS, figure_options, mode_colour
 from plots.pages.standard import figures
 from plots.pages.standard.groups import groups_of
 from prl.modes import flags_and_benchmarks

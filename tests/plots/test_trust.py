@@ -9,7 +9,7 @@ from program import ROOT
 
 from plots.pages import trust
 from plots.pages.overview import claim_tables
-from plots.readme import REFERENCE
+from tools.readme import REFERENCE
 from plots.render.blocks import FilesOnly
 from plots.render.data import table_csv
 from plots.render.markdown import render_markdown
@@ -76,6 +76,6 @@ def test_the_stored_verdicts_include_those_of_the_reference(reference):
 
 
 def test_the_verdicts_that_a_release_stored_are_still_read(reference, monkeypatch):
-    monkeypatch.setattr(trust, "STORED_VERDICTS", ROOT / "tests/released/c4ebf77b/verdicts_by_cpu.csv")
+    monkeypatch.setattr(trust, "STORED_VERDICTS", ROOT / "tests/stored/c4ebf77b/verdicts_by_cpu.csv")
     others = trust.other_verdicts(with_verdicts(reference, {"D4.c2": Kind.INCONCLUSIVE}))["D4.c2"][1:]
     assert ("4ccfb4d12942", "not comparable") in [row.cells[3:5] for row in others]

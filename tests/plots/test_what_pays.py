@@ -7,11 +7,11 @@ from typing import Any
 
 import synthetic
 
-from experiments.criteria.definitions import FOLDER
-from experiments.planning.study import load_studies
-from plots.estimates.estimates import Estimates
-from plots.records import RecordSet
-from plots.studies.workers.what_pays import situations, what_pays_blocks, what_pays_table
+from prl.study.definitions import FOLDER
+from prl.study.planning.study import load_studies
+from prl.report.estimates.estimates import Estimates
+from prl.report.records import RecordSet
+from plots.workers.what_pays import situations, what_pays_blocks, what_pays_table
 
 STATED = tomllib.loads((FOLDER / "what_pays.toml").read_text(encoding="utf-8"))["situation"]
 

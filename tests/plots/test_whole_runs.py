@@ -9,10 +9,10 @@ from itertools import pairwise
 import pytest
 from program import PRL
 
-from experiments import reproduce
-from experiments.criteria.quantities import evaluation_times, whole_run_seconds
-from experiments.planning.study import load_study
-from plots.report import write_report
+from prl.study import reproduce
+from prl.study.quantities import evaluation_times, whole_run_seconds
+from prl.study.planning.study import load_study
+from prl.report.command import write_report
 
 STUDY = """
 [groups.pole]

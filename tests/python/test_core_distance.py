@@ -10,12 +10,12 @@ from pathlib import Path
 import pytest
 from small_task import FAKE_RUNNER, small_task
 
-from experiments.machine.build import describe_build
-from experiments.running.execution import Execution
-from experiments.planning.runs import Run
-from experiments.running.progress import Progress
-from experiments.reproduce import Costs
-from plots.records import RecordSet
+from prl.study.machine.build import describe_build
+from prl.study.running.execution import Execution
+from prl.study.planning.runs import Run
+from prl.study.running.progress import Progress
+from prl.study.reproduce import Costs
+from prl.report.records import RecordSet
 from plots.pages.settings import core_distance_text
 from prl import core_distance
 from prl.core_distance import CoreDistance, Look

@@ -5,7 +5,7 @@ from __future__ import annotations
 import subprocess
 import sys
 
-from experiments.planning.study import ROOT
+from prl.study.planning.study import ROOT
 from prl.launcher import Child
 
 PROGRAM = """

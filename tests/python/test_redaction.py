@@ -5,7 +5,7 @@ import tomllib
 
 import pytest
 
-from experiments.planning.omitted_values import check_complete, restored, tagging
+from prl.study.planning.omitted_values import check_complete, restored, tagging
 from prl.redaction import Redaction, redacted, redacted_message, rewritten_study, secrets_in
 
 PRIVATE = [

@@ -6,12 +6,12 @@ from unittest import mock
 
 import synthetic
 
-from experiments.machine.build import Build
-from experiments.planning.study import load_study
+from prl.study.machine.build import Build
+from prl.study.planning.study import load_study
 from plots.pages.standard import page
 from plots.pages.standard.answer import answer
 from plots.pages.standard.groups import groups_of
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Bullets, Paragraph, Table
 from plots.render.text import plain, spans
 

@@ -9,7 +9,7 @@ from program import ROOT
 
 def changed_headers(report, records, release="fe86b803"):
     """By file, the released header and today's, unless today's only adds columns at the end."""
-    released = json.loads(lzma.decompress((ROOT / "tests/released" / release / "columns.json.xz").read_bytes()))
+    released = json.loads(lzma.decompress((ROOT / "tests/stored" / release / "columns.json.xz").read_bytes()))
     changed = {}
     for name, columns in released[records].items():
         path = report / "tables" / name

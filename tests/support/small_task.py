@@ -11,12 +11,12 @@ from unittest import mock
 
 import fake_prl
 
-from experiments.running import optimum
-from experiments.machine.build import describe_build
-from experiments.criteria.definitions import REGIMES
-from experiments.planning.profile import Profile, load_profile
-from experiments.reproduce import Task, execute
-from experiments.planning.study import Study, study_named
+from prl.study.running import optimum
+from prl.study.machine.build import describe_build
+from prl.study.definitions import REGIMES
+from prl.study.planning.profile import Profile, load_profile
+from prl.study.reproduce import Task, execute
+from prl.study.planning.study import Study, study_named
 
 FAKE_RUNNER = Path(__file__).resolve().parent / "fake_prl.py"
 # What the claims and one row of each table need.
@@ -73,5 +73,5 @@ class FinishedChild:
 
 def execute_at_once(task: Task) -> None:
     """All records of the task, for tests of what is made of them. test_reproduce.py has the processes."""
-    with mock.patch("experiments.running.execution.Child", FinishedChild):
+    with mock.patch("prl.study.running.execution.Child", FinishedChild):
         execute(task)

@@ -7,9 +7,9 @@ from contextlib import contextmanager
 from functools import cache
 from unittest import mock
 
-from plots.estimates.export import estimates_document
+from prl.report.estimates.export import estimates_document
 from plots.pages.trust import STORED_VERDICTS
-from plots.records.stored import STORED
+from prl.report.records.stored import STORED
 from plots.render import formats
 from plots.verdicts.material import gather
 

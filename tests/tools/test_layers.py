@@ -7,7 +7,7 @@ import pytest
 from check_include_layers import faults
 from history import skip_without_commit
 
-from experiments.planning.study import ROOT
+from prl.study.planning.study import ROOT
 
 
 @pytest.mark.parametrize(
@@ -16,7 +16,7 @@ from experiments.planning.study import ROOT
         ("runner/a.cpp", "#include <torch/torch.h>", False),
         ("runner/a.cpp", '#include "benchmarks/a.hpp"', False),
         ("runner/a.cpp", '#include "parallel/a.hpp"', True),
-        ("python/prl/a.py", "import experiments.planning.study", False),
+        ("python/prl/a.py", "import prl.study.planning.study", False),
         ("experiments/a.py", "def f():\n    from plots import report", False),
         ("plots/a.py", "from experiments import study", True),
         ("plots/a.py", "def f():\n    import_module('plots.a')", False),
@@ -57,7 +57,7 @@ REMOVED = {
 }
 
 
-@pytest.mark.parametrize("release", sorted(folder.name for folder in ROOT.glob("tests/released/*/")))
+@pytest.mark.parametrize("release", sorted(folder.name for folder in ROOT.glob("tests/stored/*/")))
 def test_every_released_header_is_there_or_forwarded(tmp_path, release):
     script = tmp_path / "forward.cmake"
     module = (ROOT / "cmake/ReleasedHeaders.cmake").read_text()

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from experiments.planning.page import MOST_FINDINGS
-from plots.estimates.fastest import Fastest
-from plots.estimates.losses import losses_in
+from prl.study.planning.page import MOST_FINDINGS
+from prl.report.estimates.fastest import Fastest
+from prl.report.estimates.losses import losses_in
 from plots.pages.standard import copies, whole_runs
 from plots.pages.standard.groups import Cell, Group, unbeaten, why_undecided, work_factor
 from plots.pages.standard.losses import largest_loss_words, largest_losses

@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from statistics import median
 
-from experiments.command.progress import unit_words
-from experiments.criteria.run_traits import typical_steps
+from prl.study.command.progress import unit_words
+from prl.study.run_traits import typical_steps
 from plots.pages.recommendation import options_of_run, train_command
 from plots.pages.standard.groups import Cell, Group, unbeaten, why_undecided
 from plots.pages.standard.losses import START_UP

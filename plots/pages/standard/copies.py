@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from plots.estimates.declared import comparisons_named
-from plots.estimates.estimates import Estimates
-from plots.estimates.measured import Measured
+from prl.report.estimates.declared import comparisons_named
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.measured import Measured
 from plots.pages.standard.groups import Group
 from plots.render.formats import hundredths_with_interval
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections import defaultdict
 from dataclasses import dataclass
 
-from plots.estimates.declared import declarations
-from plots.estimates.measured import Measured
+from prl.report.estimates.declared import declarations
+from prl.report.estimates.measured import Measured
 from plots.pages.standard.groups import Group, groups_of
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.tables.host_column import hosts_suffix
 
 

@@ -14,17 +14,17 @@ import numpy as np
 from matplotlib import ticker
 from matplotlib.axes import Axes
 
-from experiments.criteria.quantities import TRAFFIC_KINDS
-from plots.estimates.measured import FAILED_CHECK, Measured
-from plots.figures.canvas import WIDE_INCHES, open_canvas
-from plots.figures.drawing import BLACK, GREY, MODE_COLOURS, OTHER_COLOURS, legend_label, mode_colour
-from plots.figures.interval_figure import mark_cut_interval
-from plots.figures.loss_bars import loss_figure
-from plots.figures.stacked_bars import bars_figure, draw_bars, label_rows
+from prl.study.quantities import TRAFFIC_KINDS
+from prl.report.estimates.measured import FAILED_CHECK, Measured
+from prl.report.figures.canvas import WIDE_INCHES, open_canvas
+from prl.report.figures.drawing import BLACK, GREY, MODE_COLOURS, OTHER_COLOURS, legend_label, mode_colour
+from prl.report.figures.interval_figure import mark_cut_interval
+from prl.report.figures.loss_bars import loss_figure
+from prl.report.figures.stacked_bars import bars_figure, draw_bars, label_rows
 from plots.pages.standard.curves import Curve, curves_of
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.tables import baseline_words, communicating, level_of, marks
-from plots.records import Record
+from prl.report.records import Record
 from plots.render.blocks import Figure
 from plots.render.text import literal, plain
 from prl.records import is_unseeded

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from experiments.planning.quick import GRID_STUDY, HEADLINE_GROUP, STOPWATCH_STUDY, has_large_network
-from plots.estimates.estimates import Estimates
+from prl.study.planning.quick import GRID_STUDY, HEADLINE_GROUP, STOPWATCH_STUDY, has_large_network
+from prl.report.estimates.estimates import Estimates
 from plots.pages.standard.groups import Group
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.formats import hundredths_with_interval
 from plots.render.text import literal
 

@@ -10,17 +10,17 @@ from dataclasses import dataclass, replace
 from statistics import median
 from typing import Any
 
-from experiments.criteria.quantities import SAME_WORK, hosts_of, updates_per_step
-from experiments.planning.comparison import MODE_OPTIONS, Declaration
-from experiments.planning.configuration import Configuration
-from experiments.planning.standard_comparisons import SIZE_OPTIONS, STANDARD
-from plots.estimates.checks import OUT_OF_TURN
-from plots.estimates.declared import declarations
-from plots.estimates.estimates import Estimates
-from plots.estimates.fastest import Fastest, fastest
-from plots.estimates.losses import agreed_loss, has_losses
-from plots.estimates.measured import Measured
-from plots.records import Record, RecordSet
+from prl.study.quantities import SAME_WORK, hosts_of, updates_per_step
+from prl.study.planning.comparison import MODE_OPTIONS, Declaration
+from prl.study.planning.configuration import Configuration
+from prl.study.planning.standard_comparisons import SIZE_OPTIONS, STANDARD
+from prl.report.estimates.checks import OUT_OF_TURN
+from prl.report.estimates.declared import declarations
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.fastest import Fastest, fastest
+from prl.report.estimates.losses import agreed_loss, has_losses
+from prl.report.estimates.measured import Measured
+from prl.report.records import Record, RecordSet
 from plots.render.formats import percent
 from prl.machine_load import RUN_LIMIT
 from prl.measuring.estimates import FEWEST

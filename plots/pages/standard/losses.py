@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from experiments.criteria.quantities import LOSS_QUANTITIES
-from plots.estimates.losses import losses_in
+from prl.study.quantities import LOSS_QUANTITIES
+from prl.report.estimates.losses import losses_in
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.table_data import data_table
 from plots.pages.standard.tables import Column, baseline_words, estimate_column, fields_of, group_table
-from plots.records import Record
+from prl.report.records import Record
 from plots.render.blocks import Table
 from plots.render.cells import Format, number_cell
 from plots.render.formats import NOTHING, number, whole

@@ -6,12 +6,12 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from experiments.command.monitor import SHARED_FILE_ADVICE
-from experiments.command.progress import UNIT_ADVICE
-from experiments.criteria import run_traits
-from plots.estimates.target_window import is_hidden_by_rounding
+from prl.study.command.monitor import SHARED_FILE_ADVICE
+from prl.study.command.progress import UNIT_ADVICE
+from prl.study import run_traits
+from prl.report.estimates.target_window import is_hidden_by_rounding
 from plots.pages.standard.groups import Cell, Group
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, percent, time_text, whole
 from plots.render.text import literal

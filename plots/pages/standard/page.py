@@ -6,20 +6,20 @@ import tomllib
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
-from experiments.criteria.documents import Documents
-from experiments.planning.page import MOST_FINDINGS
-from experiments.planning.quick import is_in_grid
-from experiments.planning.study import Study
-from experiments.problem.request import is_of_a_problem
-from plots.estimates.declared import declarations, declared_tables
-from plots.estimates.estimates import Estimates
-from plots.estimates.fastest import fastest
+from prl.study.documents import Documents
+from prl.study.planning.page import MOST_FINDINGS
+from prl.study.planning.quick import is_in_grid
+from prl.study.planning.study import Study
+from prl.study.problem.request import is_of_a_problem
+from prl.report.estimates.declared import declarations, declared_tables
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.fastest import fastest
 from plots.pages.problem_answer import preset_sentence, problem_answer
 from plots.pages.standard import commands, figures, losses, notes, stopwatch, tables
 from plots.pages.standard.answer import answer
 from plots.pages.standard.groups import Group, groups_of, is_standard, load_warning, unbeaten
 from plots.pages.standard.summary import why_not_run
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import (
     Answer,
     Block,
@@ -36,7 +36,7 @@ from plots.render.blocks import (
     Table,
 )
 from plots.render.text import literal
-from plots.studies import Stated
+from plots import Stated
 from plots.tables.declared import filled_table
 
 _QUESTION = "How fast does each configuration run, and how well does it learn?"

@@ -10,16 +10,16 @@ import numpy as np
 from matplotlib.axes import Axes
 from matplotlib.ticker import LogLocator
 
-from experiments.criteria.quantities import evaluation_returns, evaluation_times
-from plots.estimates.measured import Measured
-from plots.figures.canvas import open_canvas, plain_ticks
-from plots.figures.drawing import GREY, legend_label
+from prl.study.quantities import evaluation_returns, evaluation_times
+from prl.report.estimates.measured import Measured
+from prl.report.figures.canvas import open_canvas, plain_ticks
+from prl.report.figures.drawing import GREY, legend_label
 from plots.pages.standard import copies, whole_runs
 from plots.pages.standard.figures import cell_colours, line_looks
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
 from plots.pages.standard.tables import Column, estimate_column, held_seeds, whole_with_interval
-from plots.records import Record
+from prl.report.records import Record
 from plots.render.blocks import Block, Figure, MethodNotes, Row, Table
 from plots.render.formats import NOTHING, number, percent, whole, with_interval
 from plots.render.text import literal

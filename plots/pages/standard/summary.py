@@ -7,8 +7,8 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from experiments.criteria.quantities import TRAFFIC_KINDS
-from experiments.problem.request import is_of_a_problem
+from prl.study.quantities import TRAFFIC_KINDS
+from prl.study.problem.request import is_of_a_problem
 from plots.pages.standard import tables
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.notes import titles

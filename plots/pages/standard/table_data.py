@@ -5,9 +5,9 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 
-from experiments.criteria.quantities import COMMAND_QUANTITIES, TRAFFIC_KINDS
-from plots.estimates.losses import LOSS_COMPARISONS
-from plots.estimates.measured import FAILED_CHECK, Measured
+from prl.study.quantities import COMMAND_QUANTITIES, TRAFFIC_KINDS
+from prl.report.estimates.losses import LOSS_COMPARISONS
+from prl.report.estimates.measured import FAILED_CHECK, Measured
 from plots.render.blocks import Row, Table
 from plots.render.cells import Number
 from plots.render.formats import number

@@ -10,14 +10,14 @@ from statistics import median
 
 import numpy as np
 
-from experiments.criteria.quantities import LAST_EPISODES, TRAFFIC_KINDS, evaluation_steps
-from experiments.criteria.run_traits import differ_in_length, lack_resets, seeds_of, typical_steps
-from experiments.planning.comparison import Declaration
-from plots.estimates.estimates import Estimates
-from plots.estimates.measured import Measured, faults_of
+from prl.study.quantities import LAST_EPISODES, TRAFFIC_KINDS, evaluation_steps
+from prl.study.run_traits import differ_in_length, lack_resets, seeds_of, typical_steps
+from prl.study.planning.comparison import Declaration
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.measured import Measured, faults_of
 from plots.pages.standard.groups import Cell, Group, load_warning, unbeaten, work_factor, workload_name
 from plots.pages.standard.table_data import COMPARISONS_BY_TABLE, data_table, estimate_fields
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.cells import Bounds, Format, WithBounds, number_cell, unreached_cell
 from plots.render.data import INTERVAL

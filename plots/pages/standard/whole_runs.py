@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from experiments.criteria.quantities import QUANTITIES
-from plots.estimates.estimates import Estimates
-from plots.estimates.measured import Measured
+from prl.study.quantities import QUANTITIES
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.measured import Measured
 from plots.pages.standard.gpu_context import small_network_sentences
 from plots.pages.standard.groups import Cell, Group
 from plots.pages.standard.notes import listed

@@ -1,3 +1,3 @@
 """The earlier form of the study `algorithms` has other trainings, and the same page."""
 
-from plots.studies.algorithms import blocks as blocks
+from plots.algorithms import blocks as blocks

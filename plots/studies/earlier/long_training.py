@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator
 from statistics import geometric_mean
 
-from experiments.criteria.documents import Documents
-from experiments.criteria.kinds import TIME_RATIO, measures
-from experiments.planning.comparison import match
-from experiments.planning.study import Study
-from experiments.planning.table import Values
-from plots.estimates.measured import Measured
-from plots.figures.drawing import BLUE, GREY
-from plots.figures.interval_figure import Dot, dots_figure
-from plots.records import Record, RecordSet
+from prl.study.documents import Documents
+from prl.study.kinds import TIME_RATIO, measures
+from prl.study.planning.comparison import match
+from prl.study.planning.study import Study
+from prl.study.planning.table import Values
+from prl.report.estimates.measured import Measured
+from prl.report.figures.drawing import BLUE, GREY
+from prl.report.figures.interval_figure import Dot, dots_figure
+from prl.report.records import Record, RecordSet
 from plots.render.blocks import Answer, Block, Figure
 from plots.render.formats import number, with_interval
-from plots.studies.whole_training.quantities import steps_taken, steps_to_target, wall_seconds_until
+from plots.whole_training.quantities import steps_taken, steps_to_target, wall_seconds_until
 from plots.verdicts.rules import Rules
 
 _STUDY = "long_training"

@@ -8,7 +8,7 @@ from record_schema import faults_of
 
 pytestmark = pytest.mark.preloaded("torch", shared=True)
 
-RELEASED = ROOT / "tests/released/fe86b803"
+RELEASED = ROOT / "tests/stored/fe86b803"
 SMALL = "--preset stable --envs 4 --steps-per-round 64 --minibatch 32 --epochs 1 --evaluate-every 0 --final-episodes 2"
 
 

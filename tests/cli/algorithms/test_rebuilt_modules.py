@@ -79,7 +79,7 @@ def test_an_unseeded_tensor_is_refused_unless_an_old_file_has_it(tmp_path, error
 
 @pytest.mark.parametrize("drifts", [True, False])
 def test_the_policy_of_a_resumed_old_run_opens(tmp_path, errors_of, drifts):
-    released = ROOT / "tests/released/fe86b803"
+    released = ROOT / "tests/stored/fe86b803"
     source = (released / "network.py").read_text()
     if drifts:
         source = source.replace("features = ", "self.scale = 0.999 * self.scale; features = ")

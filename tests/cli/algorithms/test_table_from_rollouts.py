@@ -135,7 +135,7 @@ def test_an_observation_outside_its_space_never_reaches_the_table(tmp_path):
 
 
 def test_a_stored_table_still_takes_the_shortest_path_along_the_cliff(tmp_path):
-    stored = ROOT / "tests/released/table.policy"
+    stored = ROOT / "tests/stored/table.policy"
     assert prl.load_policy(stored).table.shape == (48, 4)
     assert run(["evaluate", str(stored), "--episodes", "1", "--record", "e.json"], tmp_path).status == 0
     assert read_json(tmp_path / "e.json")["returns"] == [-13]

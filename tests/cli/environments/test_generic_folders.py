@@ -6,8 +6,8 @@ from types import SimpleNamespace
 import pytest
 from program import PRL, ROOT
 
-from experiments.planning.runs import Run
-from experiments.running.execution import Execution
+from prl.study.planning.runs import Run
+from prl.study.running.execution import Execution
 
 NAMES = ("experiments", "plots", "benchmarks", "examples", "tools", "envs")
 IMPORTS = "import " + ", ".join(f"{name}.users_config" for name in NAMES)

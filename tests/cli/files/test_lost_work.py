@@ -50,7 +50,7 @@ def test_any_changed_weight_of_a_policy_is_noticed(tmp_path):
 
 
 def test_a_released_policy_with_nan_is_refused(tmp_path):
-    content = next((ROOT / "tests/released/f21396c9").glob("*.policy")).read_bytes()
+    content = next((ROOT / "tests/stored/f21396c9").glob("*.policy")).read_bytes()
     assert "checksum" not in json.loads(content.partition(b"\n")[0])
     (tmp_path / "bad").write_bytes(content[:-4] + struct.pack("<f", math.nan))
     outcome = run(["evaluate", "bad"], tmp_path)

@@ -1,4 +1,4 @@
-"""What users stored with a released version opens whole (tests/released/)."""
+"""What users stored with a released version opens whole (tests/stored/)."""
 
 import html
 import json
@@ -16,19 +16,19 @@ from benchmarks.coverage import recorded_ratios
 from benchmarks.limits.document import read_limits
 from benchmarks.regress.history import append_line, read_history
 from benchmarks.regress.record import read_base
-from experiments.running import freshness
-from plots.readme import REFERENCE
-from plots.studies.ppo.timing import rate
+from prl.study.running import freshness
+from tools.readme import REFERENCE
+from plots.ppo.timing import rate
 from prl.advice.answer import text, text_of
 from prl.advice.page import page
 from prl.diagnosis import answer
 from prl.diagnosis.page import page as page_of_diagnosis
 from prl.modes import with_usual_names
 
-RELEASED, SECOND, THIRD = (ROOT / "tests/released" / commit for commit in ("f21396c9", "1ba96ee3", "6e872db0"))
-FOURTH = ROOT / "tests/released/4d877aed"
-FIFTH = ROOT / "tests/released/96d99820"
-RUNS = {path.parent: tomllib.loads(path.read_text()) for path in sorted(ROOT.glob("tests/released/*/runs.toml"))}
+RELEASED, SECOND, THIRD = (ROOT / "tests/stored" / commit for commit in ("f21396c9", "1ba96ee3", "6e872db0"))
+FOURTH = ROOT / "tests/stored/4d877aed"
+FIFTH = ROOT / "tests/stored/96d99820"
+RUNS = {path.parent: tomllib.loads(path.read_text()) for path in sorted(ROOT.glob("tests/stored/*/runs.toml"))}
 
 
 def runs_of(*tables):
@@ -137,7 +137,7 @@ def test_a_users_module_is_resumed_evaluated_and_exported_as_it_was(tmp_path, st
 
 @pytest.mark.preloaded("torch")
 def test_a_module_with_raw_entries_is_resumed_as_it_was(tmp_path):
-    folder = ROOT / "tests/released/da23f242"
+    folder = ROOT / "tests/stored/da23f242"
     shutil.copy(folder / "network.py", tmp_path)
     named = ["--env", "py:network.py:environment", "--network", "py:network.py:Network"]
     record_of(tmp_path, "train", *named, "--resume", folder / "mixed.checkpoint", "--save-policy", "new.policy")

@@ -9,7 +9,7 @@ from released_columns import changed_headers
 
 import prl
 
-RELEASE = ROOT / "tests/released/96d99820"
+RELEASE = ROOT / "tests/stored/96d99820"
 PROBLEM = "--env CartPole-v1 --hidden 8 --envs 4 --steps-per-round 128 --epochs 1 --steps 1280 --workers 2 --budget 1h"
 # The commands that wrote the folders.
 COMMANDS = {

@@ -111,7 +111,7 @@ def test_an_evaluation_that_was_stopped_is_made_up(tmp_path):
 
 @pytest.mark.parametrize("name", ["ppo", "a2c", "vtrace", "dqn", "reinforce"])
 def test_a_released_checkpoint_needs_no_options(tmp_path, name):
-    released = ROOT / "tests/released/f21396c9" / name
+    released = ROOT / "tests/stored/f21396c9" / name
     (tmp_path / "saved").symlink_to(released.with_suffix(".checkpoint"))
     assert record_of(tmp_path, "--resume saved")["counts"] == read_json(released.with_suffix(".json"))["counts"]
 

@@ -3,7 +3,7 @@
 import pytest
 from program import ROOT, expect_usage_error, read_json, run
 
-RELEASED = ROOT / "tests/released"
+RELEASED = ROOT / "tests/stored"
 SMALL = "--hidden 8 --progress none --steps 64"
 SAC = f"--algorithm sac {SMALL} --n_envs 1 --train_freq 8 --gradient_steps 8 --learning_starts 0 --batch_size 4"
 

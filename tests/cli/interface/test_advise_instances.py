@@ -6,10 +6,10 @@ import pytest
 from program import PRL, ROOT
 from scripted_advice import advise
 
-from experiments.costs.calibration import StepCosts
-from experiments.machine.build import describe_build
-from experiments.planning.runner_check import ask_runner
-from experiments.reproduce import load_task, parse_arguments
+from prl.study.costs.calibration import StepCosts
+from prl.study.machine.build import describe_build
+from prl.study.planning.runner_check import ask_runner
+from prl.study.reproduce import load_task, parse_arguments
 from prl.advice import problem as problems
 from prl.advice import sharing, workload
 from prl.advice.candidates import SERIAL
@@ -51,7 +51,7 @@ def test_advice_runs_the_check_once_and_only_on_request(monkeypatch, checked_lau
 
 @pytest.mark.parametrize("option", ["", "replay-check = true,", 'config = "check.toml",'])
 def test_a_study_runs_the_check_once_and_only_on_request(tmp_path, monkeypatch, checked_launches, option):
-    monkeypatch.setattr("experiments.planning.runner_check.ask_runner", lambda *_: {})
+    monkeypatch.setattr("prl.study.planning.runner_check.ask_runner", lambda *_: {})
     (tmp_path / "check.toml").write_text("replay_check = true")
     cells = 'serial = {}, threads = { collect = "threads", workers = 2 }'
     study = f'options = {{ {option} env = "{ENVIRONMENTS}:Days", envs = 2 }}\ngroups.speed.cells = {{ {cells} }}'
@@ -61,7 +61,7 @@ def test_a_study_runs_the_check_once_and_only_on_request(tmp_path, monkeypatch, 
 
 
 def test_a_problems_study_runs_a_requested_check_once(monkeypatch, checked_launches):
-    monkeypatch.setattr("experiments.problem.design.ask_runner", lambda *_: {})
+    monkeypatch.setattr("prl.study.problem.design.ask_runner", lambda *_: {})
     options = f"--prl {PRL} {UNREPEATABLE} --replay-check true --budget 1h --output out"
     expect_checks(load_task(parse_arguments(options.split())), checked_launches, 1)
 

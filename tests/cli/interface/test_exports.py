@@ -25,7 +25,7 @@ RESCALED = "--rescale-actions true"
 CLIPPED = "--rescale-actions false"
 PPO = "--epochs 1 --minibatch 32"
 REPLAY = "--learning-starts 60 --batch 8"
-RELEASED = [path for path in sorted(ROOT.glob("tests/released/*/*.policy")) if "network" not in read_policy(path)[0]]
+RELEASED = [path for path in sorted(ROOT.glob("tests/stored/*/*.policy")) if "network" not in read_policy(path)[0]]
 
 
 @pytest.fixture

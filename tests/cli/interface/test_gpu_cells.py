@@ -4,11 +4,11 @@ import pytest
 from program import read_json, run
 from stand_in import STAND_IN, without_libtorch
 
-from experiments.costs.calibration import StepCosts
-from experiments.machine import gpu
-from experiments.machine.build import describe_build
-from experiments.planning.profile import load_profile
-from experiments.planning.study import load_studies
+from prl.study.costs.calibration import StepCosts
+from prl.study.machine import gpu
+from prl.study.machine.build import describe_build
+from prl.study.planning.profile import load_profile
+from prl.study.planning.study import load_studies
 
 CELLS = [
     (study, cell)

@@ -17,7 +17,7 @@ import prl
 pytestmark = pytest.mark.preloaded("gymnasium")
 
 SUPPORT = f"py:{ROOT}/tests/support"
-RELEASED = ROOT / "tests/released/f21396c9"
+RELEASED = ROOT / "tests/stored/f21396c9"
 NORMALISED = "--normalise-observations true --normalise-rewards true"
 
 

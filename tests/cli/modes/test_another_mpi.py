@@ -8,7 +8,7 @@ from fake_tools import script
 from program import ROOT, expect_usage_error, run, skip_without_open_mpi, train
 
 from benchmarks.programs import mpirun
-from experiments.machine.software import missing_software
+from prl.study.machine.software import missing_software
 
 MPI = "--collect mpi --workers 2 --rounds 1"
 

@@ -8,8 +8,8 @@ import pytest
 from imitated_machine import imitated
 from program import PRL, run, serial_digest, train
 
-from experiments.machine.build import describe_build
-from experiments.machine.software import missing_memory_for_module
+from prl.study.machine.build import describe_build
+from prl.study.machine.software import missing_memory_for_module
 
 MACHINES = [(0, 1), (1, 0), (6, 0), (8, 0), (2, 8), (6, 8), (0, 64)]
 

@@ -190,7 +190,7 @@ def test_processes_work_on_a_kernel_without_pidfd_open(tmp_path):
             tmp_path, f"--collect processes --workers 2 --rounds 2 --schedule {schedule}", prepare=without_pidfd_open
         )
         assert record["counts"]["rounds"] == 2
-    study = ["--study", str(ROOT / "tests/released/f21396c9/study.toml"), "--trials", "2", "--output", "found"]
+    study = ["--study", str(ROOT / "tests/stored/f21396c9/study.toml"), "--trials", "2", "--output", "found"]
     assert run(["tune", *study], tmp_path, prepare=without_pidfd_open).status == 0
 
 

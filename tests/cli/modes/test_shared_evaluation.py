@@ -5,7 +5,7 @@ from program import read_json, run, train
 from record_schema import faults_of
 from workloads import MPI, PROCESSES, training_words
 
-from experiments.planning.study import study_named
+from prl.study.planning.study import study_named
 
 pytestmark = pytest.mark.preloaded("gymnasium")
 THREADS = "--collect threads --workers 2"

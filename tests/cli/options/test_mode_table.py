@@ -7,9 +7,9 @@ import pytest
 from program import PRL, ROOT, digest, read_json, run, serial_digest, train
 from record_schema import SCHEMA
 
-from experiments.planning.study import load_study
-from experiments.problem.modes import candidates
-from experiments.running.field_types import wrong_field
+from prl.study.planning.study import load_study
+from prl.study.problem.modes import candidates
+from prl.study.running.field_types import wrong_field
 from prl.advice.candidates import Candidate
 from prl.modes import FORMS, PLACES
 from prl.options import given

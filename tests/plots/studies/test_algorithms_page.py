@@ -13,14 +13,14 @@ import synthetic
 from matplotlib.axes import Axes
 from program import ROOT
 
-from experiments.criteria.quantities import evaluation_steps
-from experiments.machine.build import Build
-from experiments.planning.study import study_named
+from prl.study.quantities import evaluation_steps
+from prl.study.machine.build import Build
+from prl.study.planning.study import study_named
 from plots.pages.study import build_page
 from plots.render.blocks import Caveat, Table
 from plots.render.data import table_csv
-from plots.studies.algorithms import readme_tables
-from plots.studies.algorithms.figures import spread_places
+from plots.algorithms import readme_tables
+from plots.algorithms.figures import spread_places
 from plots.verdicts.material import gather
 
 STUDY = study_named("algorithms")

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from experiments.criteria.definitions import load_experiments
-from experiments.criteria.documents import load_documents
-from plots.records import RecordSet
-from plots.studies.ppo.amdahl import fit_serial_share, serial_share, speedup
-from plots.studies.ppo.audit import audit_blocks, implied_rounds, loss_against_ideal
+from prl.study.definitions import load_experiments
+from prl.study.documents import load_documents
+from prl.report.records import RecordSet
+from plots.ppo.amdahl import fit_serial_share, serial_share, speedup
+from plots.ppo.audit import audit_blocks, implied_rounds, loss_against_ideal
 
 
 def test_amdahl_fit_finds_the_share_of_exact_data() -> None:

@@ -8,14 +8,14 @@ from typing import Any
 import pytest
 import synthetic
 
-from experiments.criteria.definitions import load_experiments
-from experiments.criteria.documents import load_documents
-from plots.records import RecordSet
-from plots.studies.ppo.claims import judge_c1, judge_c4, judge_c6, judge_c7
-from plots.studies.ppo.communication_tables import detail_table, judged_table
-from plots.studies.ppo.convergence_tables import direct_table
-from plots.studies.ppo.speed_tables import regime_title, speed_rows
-from plots.studies.ppo.timing import POLICY_PURPOSES, Timing, phases, rate, share
+from prl.study.definitions import load_experiments
+from prl.study.documents import load_documents
+from prl.report.records import RecordSet
+from plots.ppo.claims import judge_c1, judge_c4, judge_c6, judge_c7
+from plots.ppo.communication_tables import detail_table, judged_table
+from plots.ppo.convergence_tables import direct_table
+from plots.ppo.speed_tables import regime_title, speed_rows
+from plots.ppo.timing import POLICY_PURPOSES, Timing, phases, rate, share
 from plots.verdicts import OVERSUBSCRIBED
 
 EXPERIMENTS, DOCUMENTS = load_experiments(), load_documents()

@@ -9,14 +9,14 @@ from typing import Any
 import pytest
 import synthetic
 
-from experiments.machine.build import Build
-from experiments.criteria.documents import load_documents
+from prl.study.machine.build import Build
+from prl.study.documents import load_documents
 from experiments.programs.codec_costs import costs_of
-from experiments.planning.study import load_studies
-from plots.estimates.declared import built_in_table
-from plots.records import RecordSet
-from plots.studies import claims_of
-from plots.studies.communication.crossover import Cost, crossover_bytes_per_second, update_seconds
+from prl.study.planning.study import load_studies
+from prl.report.estimates.declared import built_in_table
+from prl.report.records import RecordSet
+from plots import claims_of
+from plots.communication.crossover import Cost, crossover_bytes_per_second, update_seconds
 from plots.tables.declared import filled_table
 from plots.verdicts.rules import Rules
 from plots.verdicts import Kind

@@ -10,17 +10,17 @@ import numpy as np
 import pytest
 import synthetic
 
-from experiments.machine.build import Build
-from experiments.criteria.documents import load_documents
-from experiments.planning.study import load_studies
+from prl.study.machine.build import Build
+from prl.study.documents import load_documents
+from prl.study.planning.study import load_studies
 from plots.pages.section import section_blocks
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import FilesOnly, Paragraph, all_blocks
 from plots.verdicts.rules import Rules
-from plots.studies import claims_of
-from plots.studies.gossip.mixing import LABELS, expected_squared_factor, factor, second_eigenvalue
-from plots.studies.gossip.pairs import judge_pairs, pairs_table
-from plots.studies.gossip.traffic import Traffic, disagreement_over_run
+from plots import claims_of
+from plots.gossip.mixing import LABELS, expected_squared_factor, factor, second_eigenvalue
+from plots.gossip.pairs import judge_pairs, pairs_table
+from plots.gossip.traffic import Traffic, disagreement_over_run
 from plots.verdicts import Kind
 
 STUDY = next(study for study in load_studies() if study.name == "gossip")

@@ -11,19 +11,19 @@ from typing import Any
 import pytest
 import synthetic
 
-from experiments.machine import gpu
-from experiments.machine.build import Build
-from experiments.costs.calibration import StepCosts
-from experiments.criteria.documents import load_documents
-from experiments.running.freshness import RecordError
-from experiments.planning.profile import load_profile
-from experiments.planning.study import load_studies, study_named
+from prl.study.machine import gpu
+from prl.study.machine.build import Build
+from prl.study.costs.calibration import StepCosts
+from prl.study.documents import load_documents
+from prl.study.running.freshness import RecordError
+from prl.study.planning.profile import load_profile
+from prl.study.planning.study import load_studies, study_named
 from plots.pages.section import section_blocks
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import FilesOnly, Paragraph, Table, all_blocks
 from plots.render.formats import size
-from plots.studies import gpu as section
-from plots.studies.ppo.speed_tables import speed_rows
+from plots import gpu as section
+from plots.ppo.speed_tables import speed_rows
 
 STUDY = next(study for study in load_studies() if study.name == "gpu")
 NO_DEVICE = "no CUDA device: the driver sees no GPU"

@@ -8,9 +8,9 @@ from types import SimpleNamespace
 from program import ROOT
 
 from experiments.hosts.run import mpirun_command
-from experiments.planning.study import study_named
-from plots.estimates.declared import built_in_table
-from plots.records import load_records
+from prl.study.planning.study import study_named
+from prl.report.estimates.declared import built_in_table
+from prl.report.records import load_records
 from plots.tables.declared import filled_table
 
 
@@ -35,7 +35,7 @@ def test_a_speedup_is_over_the_serial_rounds_beside_it() -> None:
 
 
 def test_the_page_names_the_size_of_the_network_that_was_sent() -> None:
-    run = load_records(ROOT / "tests/released/f21396c9/records").runs["hosts.one-central-100m-0"][1]
+    run = load_records(ROOT / "tests/stored/f21396c9/records").runs["hosts.one-central-100m-0"][1]
     assert f"{run['counts']['parameters']:,}" in " ".join(study_named("hosts").outline.method)
 
 

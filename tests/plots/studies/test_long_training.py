@@ -4,10 +4,10 @@ from unittest import mock
 
 import pytest
 
-from experiments.criteria.documents import load_documents
-from experiments.planning.study import studies_of_plan
+from prl.study.documents import load_documents
+from prl.study.planning.study import studies_of_plan
 from plots.pages.section import section_blocks
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Answer, Table
 from plots.studies.earlier.long_training import seconds_ratio_at_equal_steps
 

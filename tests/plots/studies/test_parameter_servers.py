@@ -9,13 +9,13 @@ from typing import Any, cast
 import numpy as np
 import pytest
 
-from experiments.criteria.documents import load_documents
-from experiments.planning.study import study_named
-from plots.estimates.declared import built_in_table
-from plots.records import RecordSet
-from plots.studies.parameter_servers import judge_asynchronous, judge_faster_per_update
-from plots.studies.parameter_servers.quantities import changes_to, drawdown, oscillation, slope, transitions_to
-from plots.studies.tabular.runs import Tabular
+from prl.study.documents import load_documents
+from prl.study.planning.study import study_named
+from prl.report.estimates.declared import built_in_table
+from prl.report.records import RecordSet
+from plots.parameter_servers import judge_asynchronous, judge_faster_per_update
+from plots.parameter_servers.quantities import changes_to, drawdown, oscillation, slope, transitions_to
+from plots.tabular.runs import Tabular
 from plots.tables.declared import filled_table
 from plots.verdicts import Kind
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from plots.studies.parameter_servers.networks import bytes_per_segment, mean_lag, share_at_server
+from plots.parameter_servers.networks import bytes_per_segment, mean_lag, share_at_server
 
 
 def record(collect: str, shards: int) -> dict[str, Any]:

@@ -3,7 +3,7 @@
 import numpy as np
 import pytest
 
-from plots.studies.planted_causes import predicted_share
+from plots.planted_causes import predicted_share
 
 PLAIN = {"workers": 4, "agreement": "none", "slow_worker": None, "step_cost": "wait:200us", "reset_cost": "none"}
 

@@ -7,13 +7,13 @@ from dataclasses import replace
 import pytest
 from program import ROOT
 
-from experiments.criteria.definitions import load_experiments
-from experiments.criteria.documents import load_documents
-from plots.estimates.measured import Measured
+from prl.study.definitions import load_experiments
+from prl.study.documents import load_documents
+from prl.report.estimates.measured import Measured
 from plots.pages import quick
 from plots.render.blocks import Table
-from plots.studies.ppo import report_tables, sentences
-from plots.studies.ppo.timing import Timing
+from plots.ppo import report_tables, sentences
+from plots.ppo.timing import Timing
 
 EXPERIMENTS, DOCUMENTS = load_experiments(), load_documents()
 
@@ -57,7 +57,7 @@ def test_lists_of_small_arrays_get_a_row_and_a_figure_in_the_answer(reference_re
 
 
 def test_a_quick_table_has_steps_that_compute_if_its_largest_row_has_them(no_drawing):
-    material = quick.quick_material(ROOT / "tests/released/5e01ed61/quick.tar.xz")
+    material = quick.quick_material(ROOT / "tests/stored/5e01ed61/quick.tar.xz")
     records = material.records
     records.plan["machine"]["physical_cores"] = 8
     for cell, speed in {"serial": 100, "processes-4": 333, "mpi-4": 333, "mpi-8": 555}.items():

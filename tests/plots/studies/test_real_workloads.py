@@ -4,8 +4,8 @@ import math
 
 import pytest
 
-from plots.studies.ppo.learning import held_from
-from plots.studies.real_workloads.quantities import last_training_return, step_cost_microseconds
+from plots.ppo.learning import held_from
+from plots.real_workloads.quantities import last_training_return, step_cost_microseconds
 
 
 @pytest.mark.parametrize(

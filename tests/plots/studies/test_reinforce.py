@@ -11,19 +11,19 @@ import pytest
 import synthetic
 import synthetic_reinforce as model
 
-from experiments.costs.calibration import StepCosts
-from experiments.costs.reinforce_cost import calibrate, epoch_at, target_seconds, timed_epochs
-from experiments.machine.build import Build
-from experiments.criteria.definitions import load_experiments
-from experiments.criteria.documents import load_documents
-from experiments.planning.profile import Profile, load_profile
-from experiments.planning.study import study_named
-from plots.studies.reinforce import result_blocks
+from prl.study.costs.calibration import StepCosts
+from prl.study.costs.reinforce_cost import calibrate, epoch_at, target_seconds, timed_epochs
+from prl.study.machine.build import Build
+from prl.study.definitions import load_experiments
+from prl.study.documents import load_documents
+from prl.study.planning.profile import Profile, load_profile
+from prl.study.planning.study import study_named
+from plots.reinforce import result_blocks
 from plots.verdicts.evidence import Judged
-from plots.records import RecordSet
-from plots.studies.reinforce.claims import bits_evidence, judge_reinforce_claims
-from plots.studies.reinforce.runs import Reinforce, compose, epoch_steps
-from plots.studies.reinforce.tables import break_evens, reinforce_summary_rows, reinforce_tables, time_rows
+from prl.report.records import RecordSet
+from plots.reinforce.claims import bits_evidence, judge_reinforce_claims
+from plots.reinforce.runs import Reinforce, compose, epoch_steps
+from plots.reinforce.tables import break_evens, reinforce_summary_rows, reinforce_tables, time_rows
 from plots.verdicts import OVERSUBSCRIBED, Kind
 from plots.verdicts.material import judge_study
 

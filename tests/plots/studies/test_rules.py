@@ -10,21 +10,21 @@ import pytest
 import synthetic
 import synthetic_rules
 
-from experiments.machine.build import Build
-from experiments.criteria.definitions import load_experiments
-from experiments.criteria.documents import load_documents
-from experiments.planning.study import study_named
-from experiments.planning.study import StudyCell
-from plots.estimates.declared import built_in_table
+from prl.study.machine.build import Build
+from prl.study.definitions import load_experiments
+from prl.study.documents import load_documents
+from prl.study.planning.study import study_named
+from prl.study.planning.study import StudyCell
+from prl.report.estimates.declared import built_in_table
 from plots.pages.section import section_blocks
 from plots.tables.declared import filled_table
 from plots.verdicts.evidence import Judged
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Figure, FilesOnly, Paragraph, Table, all_blocks
 from plots.render.cells import NOT_REACHED
 from plots.render.formats import censored
 from plots.verdicts.rules import Rules, first_episode_steps, judge_reached, mean_over_run
-from plots.studies.rules.claims import judge_rule_claims
+from plots.rules.claims import judge_rule_claims
 from plots.verdicts import Kind, Verdict
 
 DEFAULT = study_named("rules")

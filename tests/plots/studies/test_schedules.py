@@ -8,10 +8,10 @@ from typing import Any
 import pytest
 import synthetic
 
-from experiments.criteria.documents import load_documents
-from experiments.planning.study import load_studies
-from plots.records import RecordSet
-from plots.studies import schedules as section
+from prl.study.documents import load_documents
+from prl.study.planning.study import load_studies
+from prl.report.records import RecordSet
+from plots import schedules as section
 
 STUDY = next(study for study in load_studies() if study.name == "schedules")
 # The others have 1,000 steps a second. Free-running, an eighth of one worker's quarter is left: 781 at best.

@@ -7,18 +7,18 @@ from dataclasses import replace
 import pytest
 from scipy import stats
 
-from experiments.criteria.definitions import load_experiments
-from experiments.criteria.documents import load_documents
-from experiments.planning.study import study_named
-from plots.estimates.estimates import share_of_seeds
-from plots.records import RecordSet
+from prl.study.definitions import load_experiments
+from prl.study.documents import load_documents
+from prl.study.planning.study import study_named
+from prl.report.estimates.estimates import share_of_seeds
+from prl.report.records import RecordSet
 from plots.render.data import table_csv
-from plots.studies.ppo import report_tables
-from plots.studies.ppo.claims import judge_claims
-from plots.studies.ppo.convergence_tables import distinct_runs
-from plots.studies.ppo.learning import Learning
-from plots.studies.ppo.side_by_side import speedups, transfers
-from plots.studies.ppo_search import ranked
+from plots.ppo import report_tables
+from plots.ppo.claims import judge_claims
+from plots.ppo.convergence_tables import distinct_runs
+from plots.ppo.learning import Learning
+from plots.ppo.side_by_side import speedups, transfers
+from plots.ppo_search import ranked
 from plots.verdicts import Kind, judge_above
 from plots.verdicts.groups import ClaimGroup, group_of
 from plots.verdicts.material import judge_study

@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
-from experiments.planning.study import load_studies
-from plots.estimates.declared import built_in_table
-from plots.studies.simulated_scaling.exchanges import typical_seconds
+from prl.study.planning.study import load_studies
+from prl.report.estimates.declared import built_in_table
+from plots.simulated_scaling.exchanges import typical_seconds
 from plots.render.blocks import Row
-from plots.studies.simulated_scaling.simulation import Work, simulated_work
-from plots.studies.simulated_scaling.checks import Check, checks_tables
-from plots.studies.simulated_scaling.many_cores import speedup_bound
+from plots.simulated_scaling.simulation import Work, simulated_work
+from plots.simulated_scaling.checks import Check, checks_tables
+from plots.simulated_scaling.many_cores import speedup_bound
 from plots.tables.declared import filled_table
 from plots.verdicts import Kind
 from prl.statistics import Estimate

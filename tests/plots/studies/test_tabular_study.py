@@ -11,19 +11,19 @@ from unittest import mock
 import pytest
 import synthetic
 
-from experiments.costs.calibration import StepCosts
-from experiments.machine.build import Build
-from experiments.criteria.definitions import load_experiments
-from experiments.criteria.documents import load_documents
-from experiments.planning.profile import load_profile
-from plots.estimates.declared import built_in_table
+from prl.study.costs.calibration import StepCosts
+from prl.study.machine.build import Build
+from prl.study.definitions import load_experiments
+from prl.study.documents import load_documents
+from prl.study.planning.profile import load_profile
+from prl.report.estimates.declared import built_in_table
 from plots.render.blocks import Table
 from plots.tables.declared import filled_table
 from plots.verdicts.evidence import Judged
-from plots.records import RecordSet
-from experiments.planning.study import StudyCell, study_named
-from plots.studies import tabular
-from plots.studies.tabular.claims import judge_tabular_claims
+from prl.report.records import RecordSet
+from prl.study.planning.study import StudyCell, study_named
+from plots import tabular
+from plots.tabular.claims import judge_tabular_claims
 from plots.verdicts import OVERSUBSCRIBED, Kind
 
 STUDY = study_named("tabular")

@@ -11,16 +11,16 @@ from unittest import mock
 import pytest
 import synthetic
 
-from experiments.criteria.documents import load_documents
+from prl.study.documents import load_documents
 from experiments.programs import model_search, policy_evaluations
-from experiments.planning.study import load_studies
-from plots.estimates.declared import built_in_table
+from prl.study.planning.study import load_studies
+from prl.report.estimates.declared import built_in_table
 from plots.pages.section import section_blocks
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Figure, FilesOnly, all_blocks
 from plots.tables.declared import filled_table
 from plots.verdicts.rules import Rules
-from plots.studies import task_parallelism as section
+from plots import task_parallelism as section
 from plots.verdicts import Kind
 
 STUDY = next(study for study in load_studies() if study.name == "task_parallelism")

@@ -7,12 +7,12 @@ from typing import Any
 
 import synthetic
 
-from experiments.criteria.documents import load_documents
-from experiments.planning.study import load_studies
+from prl.study.documents import load_documents
+from prl.study.planning.study import load_studies
 from plots.pages.section import section_blocks
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Figure, FilesOnly, Paragraph, Table, all_blocks
-from plots.studies import three_ways as section
+from plots import three_ways as section
 from plots.verdicts import Kind
 
 STUDY = next(study for study in load_studies() if study.name == "three_ways")

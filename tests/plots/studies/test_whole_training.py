@@ -5,20 +5,20 @@ import re
 
 import pytest
 
-from experiments.planning.study import study_named
-from plots.estimates.estimates import Estimates
-from plots.records import RecordSet
-from plots.studies.whole_training.headline import opening_sentences
-from plots.studies.whole_training.quantities import (
+from prl.study.planning.study import study_named
+from prl.report.estimates.estimates import Estimates
+from prl.report.records import RecordSet
+from plots.whole_training.headline import opening_sentences
+from plots.whole_training.quantities import (
     start_up_seconds,
     steps_taken,
     steps_to_target,
     wall_seconds_to_exit,
     wall_seconds_to_target,
 )
-from plots.studies.whole_training.rankings import headline_rankings
-from plots.studies.whole_training.tables import headline_table, seeds_at_target
-from plots.studies.whole_training.tuned_serial import tuning_sentence
+from plots.whole_training.rankings import headline_rankings
+from plots.whole_training.tables import headline_table, seeds_at_target
+from plots.whole_training.tuned_serial import tuning_sentence
 from plots.verdicts.rules import Rules
 
 SERIAL = "whole_training.pendulum-serial"

@@ -2,10 +2,10 @@
 
 from unittest import mock
 
-from experiments.criteria.documents import load_documents
-from experiments.planning.study import study_named
+from prl.study.documents import load_documents
+from prl.study.planning.study import study_named
 from plots.pages.section import section_blocks
-from plots.records import RecordSet
+from prl.report.records import RecordSet
 from plots.render.blocks import Answer, Figure, Table
 
 

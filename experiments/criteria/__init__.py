@@ -1,1 +1,0 @@
-"""What is judged: the documents' figures and claims, and the criteria of each experiment."""

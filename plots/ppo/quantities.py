@@ -1,0 +1,85 @@
+"""What the comparisons of experiments/studies/ppo.toml read from a record, or from a pair of records."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+
+from prl.study.kinds import RETURN, SECONDS, TIME_RATIO, TIME_SHARE, measures
+from prl.report.records import Record
+from plots.hosts import link as hosts
+from plots.ppo.timing import ALL_PURPOSES, POLICY_PURPOSES, per_round, rate, round_seconds, share
+
+
+@measures(SECONDS)
+def transfer_seconds(record: Record, purposes: Sequence[str] = POLICY_PURPOSES) -> float:
+    """The seconds that these transfers take in a round.
+
+    TCP takes a message over before it has crossed a link, so only the total can be measured there. A part is projected
+    from the bytes of the ranks on the other host.
+    """
+    if "link" not in record:
+        return sum(per_round(record, purpose, "transfer_seconds") for purpose in purposes)
+    if len(purposes) > 1:
+        return hosts.communication_seconds(record)
+    workers = record["configuration"]["workers"]
+    crossing = per_round(record, purposes[0], "bytes") * (workers // 2) / (workers - 1)
+    return float(8 * crossing / record["link"]["bits_per_second"])
+
+
+@measures(TIME_SHARE)
+def transfer_share(record: Record, purposes: Sequence[str] = POLICY_PURPOSES) -> float:
+    return transfer_seconds(record, purposes) / round_seconds(record)
+
+
+@measures(SECONDS)
+def delivery_seconds(record: Record, purposes: Sequence[str]) -> float:
+    """The seconds of a round's deliveries, which prl and Ray time between the same events, or NaN if it has none."""
+    return float(sum(record["communication"][purpose].get("mean_delivery_seconds", math.nan) for purpose in purposes))
+
+
+@measures(TIME_SHARE)
+def delivery_share(record: Record, purposes: Sequence[str]) -> float:
+    return delivery_seconds(record, purposes) / round_seconds(record)
+
+
+@measures(SECONDS)
+def waiting_seconds(record: Record) -> float:
+    """The seconds that rank 0 waits for other ranks in a round."""
+    return sum(per_round(record, purpose, "waiting_seconds") for purpose in ALL_PURPOSES)
+
+
+@measures(TIME_SHARE)
+def waiting_share(record: Record) -> float:
+    return waiting_seconds(record) / round_seconds(record)
+
+
+@measures(TIME_SHARE)
+def exchange_share(record: Record) -> float:
+    """The share of a round that goes into moving weights, trajectories and gradients."""
+    return share(record, (*POLICY_PURPOSES, "gradients"))
+
+
+@measures(TIME_RATIO)
+def share_growth(many: Record, few: Record, doublings: int) -> float:
+    """The growth of the transfers' share of a round for each doubling of the workers."""
+    return (share(many, POLICY_PURPOSES) - share(few, POLICY_PURPOSES)) / doublings
+
+
+@measures(SECONDS)
+def loss_seconds(parallel: Record, serial: Record, workers: int) -> float:
+    """Returns the seconds by which a round exceeds ideal scaling: T_W - T_1 / W, both for the same number of steps."""
+    speedup = rate(parallel) / rate(serial)
+    return round_seconds(parallel) * (1 - speedup / workers)
+
+
+@measures(TIME_RATIO)
+def loss_explained(parallel: Record, serial: Record, workers: int) -> float:
+    return transfer_seconds(parallel) / loss_seconds(parallel, serial, workers)
+
+
+@measures(RETURN)
+def best_round_return(record: Record) -> float:
+    """The highest mean return of one round's training episodes."""
+    returns = [point["training_return"] for point in record["curve"] if point.get("training_episodes")]
+    return float(max(returns, default="nan"))

@@ -1,0 +1,64 @@
+"""All estimates of a set of records, and their unrounded form in estimates.json (docs/run-record.md)."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Collection, Iterable
+from dataclasses import asdict
+from typing import Any
+
+from prl.report.estimates.declared import declarations, declared_tables
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.fastest import fastest
+from prl.report.estimates.measured import Measured
+from prl.report.records import RecordSet
+from prl.statistics import ROUGH, Estimate
+
+SCHEMA_VERSION = 1
+
+
+def declared_estimates(records: RecordSet, only: Collection[str] = ()) -> list[Measured]:
+    """The estimates of all studies, or `only` of some. Raises ValueError if the records lack a quantity."""
+    estimates = Estimates(records)
+    found = []
+    of_columns = [column.declaration for table in declared_tables(records.plan) for column in table.columns]
+    for declaration in (*declarations(records.plan), *filter(None, of_columns)):
+        if only and declaration.study not in only:
+            continue
+        try:
+            found += estimates.rows(declaration)
+            if declaration.fastest and (choice := fastest(estimates, declaration.id)):
+                found.append(choice.speedup)
+        except (KeyError, TypeError) as error:
+            raise ValueError(
+                f"comparison {declaration.id}: its records do not give the quantity {declaration.quantity} ({error!r})"
+            ) from error
+    return found
+
+
+def numbers_of(estimate: Estimate) -> dict[str, Any]:
+    """An estimate's JSON fields. Infinite and missing values are both null, and `censored` names the infinite ones."""
+    figures = {"value": estimate.value, "low": estimate.low, "high": estimate.high}
+    has_confidence = estimate.confidence != ROUGH and not math.isnan(estimate.low)
+    return {
+        **{name: figure if math.isfinite(figure) else None for name, figure in figures.items()},
+        "censored": [name for name, figure in figures.items() if math.isinf(figure)],
+        "confidence": estimate.confidence if has_confidence else None,
+    }
+
+
+def estimates_document(records: RecordSet, estimates: Iterable[Measured]) -> dict[str, Any]:
+    rows = []
+    for estimate in estimates:
+        stale = any(cell in records.stale for cell in estimate.cells)
+        row = {**asdict(estimate), **numbers_of(estimate), "stale": stale}
+        del row["factor"], row["limit"], row["depends_on"]
+        rows.append(row)
+    return {
+        "schema_version": SCHEMA_VERSION,
+        "kind": "estimates",
+        "machine": records.plan["machine"],
+        "build": records.plan["build"],
+        "profile": records.profile["name"],
+        "estimates": rows,
+    }

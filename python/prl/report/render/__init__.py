@@ -1,0 +1,1 @@
+"""Writes pages, tables and numbers as Markdown, HTML, CSV, LaTeX and terminal text."""

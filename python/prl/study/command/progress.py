@@ -1,0 +1,285 @@
+"""Checks a trainer's log lines, and computes the figures of its record from them.
+
+    steady speed = steps between the first and the last log line / seconds between them
+    start-up = seconds until the first log line - that line's steps / steady speed
+
+The record has the kind `command`. It has `steps_per_second`, `seconds.start_up`, `curve` and `warnings` as a training
+has, and the fields below. What the program did not log is absent.
+
+    wall_seconds, cpu_seconds, peak_bytes   the time and memory of all its processes, from launch to end
+    stopped                                 whether it was stopped at its time limit
+    steps_from, return_tag                  where its steps and returns were read
+    steps_unit, steps_factor                "known", "stated", "unknown" or "repeated", and the user's factor
+    reported_share                          the share of the run that its log lines cover, unless they give seconds
+    late_steps_per_second                   the speed in the second half of its time, if its speed changed
+    traceback                               the last line of a traceback that it printed
+    curve[].episode_return                  the mean since the previous point, if prl averages or thins the curve
+    return_kind                             "training" or "evaluation"
+    return_digits                           the significant digits of its returns, if it printed them rounded
+    reported_communication_share            its `communication_seconds` as a share of its training time
+
+Every check raises ValueError with the cause, which becomes the row's remark.
+"""
+
+from __future__ import annotations
+
+import math
+import textwrap
+from collections.abc import Sequence
+from itertools import pairwise
+from statistics import fmean, median
+
+from prl.study.command.reports import EPISODE_TAG, KNOWN, MONITOR_TAG, STATED, Point, Reports, printable
+from prl.records import REPEATED_COUNTS, UNKNOWN_UNIT, Record, has_unit, return_key
+
+_AVERAGED_EPISODES = 100  # as in Stable-Baselines3 and Sample Factory
+_OF_SINGLE_EPISODES = (EPISODE_TAG, MONITOR_TAG)
+_PRINTED_DIGITS = 3  # the significant digits of a number in Stable-Baselines3's tables
+_CURVE_POINTS = 1000
+_BURST_SECONDS = 0.02
+_BURST_FACTOR = 100
+_SHORTEST_SECONDS = 0.1
+_SHORTEST_SHARE = 0.05
+_SILENT_GAPS = 5
+_MOST_REPEATS = 3  # A step count may be logged this often, by an iteration's several lines and a final evaluation.
+_UNSTEADY_FACTOR = 1.5
+_LONGER = "raise --budget, or run_seconds in the study"
+_WARM_UP_GAPS = 3
+_UNITS = {
+    KNOWN: "environment steps",
+    STATED: "environment steps, as you stated",
+    UNKNOWN_UNIT: "unknown",
+    REPEATED_COUNTS: "unknown, since each count arrived once for each worker",
+}
+UNIT_ADVICE = (
+    "Add `--steps-factor 1` if the counts are the environment steps of all workers, or `--steps-factor '{workers}'` if "
+    "they are one worker's. Iterations need a factor like `'{24*workers}'`, and `--steps-tag` names another counter."
+)
+
+
+def _check_rising(name: str, values: Sequence[float]) -> None:
+    if not all(0 <= value < math.inf for value in values):
+        raise ValueError(f"it reported {name} that are negative, infinite or not a number")
+    for before, after in pairwise(values):
+        if after < before:
+            raise ValueError(f"its {name} went backwards, from {before:,.10g} to {after:,.10g}: report one total")
+
+
+def _gaps(points: Sequence[Point]) -> list[float]:
+    return [after.seconds - before.seconds for before, after in pairwise(points)]
+
+
+def _speed(points: Sequence[Point]) -> float:
+    seconds = points[-1].seconds - points[0].seconds
+    return (points[-1].steps - points[0].steps) / seconds if seconds > 0 else math.nan
+
+
+def _advancing(points: Sequence[Point]) -> list[Point]:
+    """The points at which the steps rise. Step 0 may precede the start-up, and a repeat may follow an evaluation."""
+    return [after for before, after in pairwise([Point(0, 0, 0), *points]) if after.steps > before.steps]
+
+
+def _by_own_clock(points: Sequence[Point], run_seconds: float) -> list[Point]:
+    """Times the points by the trainer's own clock, aligned with the launch by the least delayed log line."""
+    _check_rising("seconds", [point.value for point in points])
+    if points[-1].value - points[0].value > run_seconds:
+        raise ValueError(f"it reported more seconds than the {run_seconds:.1f} that it ran")
+    offset = min(point.seconds - point.value for point in points)
+    return [point._replace(seconds=point.value + offset) for point in points]
+
+
+def _check_spread(points: Sequence[Point]) -> None:
+    gaps = _gaps(points)
+    # Reading a large buffer takes some time too.
+    is_one_burst = median(gaps) < _BURST_SECONDS and sum(gaps) < _SHORTEST_SHARE * points[-1].seconds
+    if is_one_burst or sum(gaps) < _SHORTEST_SECONDS:
+        raise ValueError(
+            "its reports arrived all at once, so they are buffered, are logged after the training, or the training is "
+            'too short: report "seconds" too, flush each report, or train for longer'
+        )
+
+
+def _by_arrival(points: Sequence[Point], warnings: list[str]) -> list[Point]:
+    """Keeps only the last line of the first burst of output, since the others arrived late from a buffer."""
+    gaps = _gaps(points)
+    if _BURST_FACTOR * median(gaps) < fmean(gaps):
+        warnings.append('its reports arrived in bursts, so the times on its curve may be late: report "seconds"')
+    together = sum(point.seconds <= points[0].seconds + _BURST_SECONDS for point in points)
+    return list(points[together - 1 :])
+
+
+def _timed_points(reports: Reports, run_seconds: float, was_stopped: bool) -> list[Point]:
+    _check_rising("steps", [point.steps for point in reports.series[reports.clock]])
+    points = _advancing(reports.series[reports.clock])
+    if len(points) == 1 and len(reports.series[reports.clock]) > _MOST_REPEATS:
+        raise ValueError(
+            f"all its reports have the count {points[0].steps:,.0f}: if that is the length of an episode, report one "
+            "total and name it with --steps-tag, and otherwise log more often"
+        )
+    if len(points) < 2:
+        count = "only one report" if points else "no report"
+        advice = (
+            'print lines of JSON like {"steps": 4096, "return": -310.5}, give a --pattern that matches its lines, or '
+            "write TensorBoard events or a CSV file below {output}; --steps-tag names the key or column of the steps"
+        )
+        if was_stopped:
+            advice = _LONGER if points else f"{_LONGER}, or {advice}"
+            raise ValueError(f"it gave {count} in {run_seconds:.1f} s: unless it hangs or buffers output, {advice}")
+        raise ValueError(f"it ended with {count}: {'train for longer, or log more often' if points else advice}")
+    silence = run_seconds - points[-1].seconds
+    if was_stopped and silence > max(_SILENT_GAPS * max(_gaps(points)), sum(_gaps(points)) / 2):
+        raise ValueError(
+            f"it reported nothing in the {silence:.1f} s after step {points[-1].steps:,.0f}: unless it hangs, {_LONGER}"
+        )
+    if _has_own_clock(reports):
+        return _by_own_clock(_advancing(reports.series["seconds"]), run_seconds)
+    _check_spread(points)
+    return _by_arrival(points, reports.warnings) if reports.are_printed else points
+
+
+def _has_own_clock(reports: Reports) -> bool:
+    return reports.are_printed and len(_advancing(reports.series["seconds"])) >= 2
+
+
+def _start_of_warm_up(points: Sequence[Point], returns: Sequence[Point]) -> float | None:
+    """When training began, inferred from returns that were logged while a replay buffer filled, or else None."""
+    early = _advancing([point for point in returns if point.steps < points[0].steps])
+    if len(early) < 2 or points[0].steps < _WARM_UP_GAPS * (points[1].steps - points[0].steps):
+        return None
+    start = early[0].seconds - early[0].steps / _speed(early)
+    return start if start > 0 else None
+
+
+def _late_speed(points: Sequence[Point], warnings: list[str]) -> Record:
+    halfway = (points[0].seconds + points[-1].seconds) / 2
+    late = sum(point.seconds <= halfway for point in points) - 1
+    for middle in (len(points) // 2, late):
+        change = _speed(points[middle:]) / _speed(points[: middle + 1])
+        if max(change, 1 / change) > _UNSTEADY_FACTOR:
+            warnings.append(f"its speed changed by a factor of over {_UNSTEADY_FACTOR} between a run's halves")
+            return {"late_steps_per_second": _speed(points[late:])}
+    return {}
+
+
+def _returns(reports: Reports, tag: str) -> list[tuple[Point, float]]:
+    """The thinned learning curve. Each item has the point that is compared with a target, and the return to plot.
+
+    A point's value is the mean of the returns since the previous point.
+    """
+    points = reports.series[tag]
+    _check_rising("steps", [point.steps for point in points])
+    finite = [point for point in points if math.isfinite(point.value)]
+    text = reports.not_numbers.get(tag)
+    if points and not math.isfinite(points[-1].value):
+        cause = f"it reported '{text}', which is no number" if text else "it may have diverged"
+        reports.warnings.append(f"its last return is not a finite number, so it has no returns: {cause}")
+        return []
+    if len(finite) < len(points):
+        example = f", such as '{text}'" if text else ""
+        reports.warnings.append(f"returns that are not finite numbers were left out{example}")
+    length = _AVERAGED_EPISODES if tag in _OF_SINGLE_EPISODES else 1
+    kept = []
+    values = [point.value for point in finite]
+    stride = 1 + len(finite) // _CURVE_POINTS
+    for end in reversed(range(len(finite), 0, -stride)):
+        # A program may stop at its first return that reaches the target, which a mean would hide.
+        ends_at_best = end == len(values) and values.index(max(values)) == end - 1
+        judged = values[-1] if ends_at_best else fmean(values[max(0, end - stride) : end])
+        kept.append((finite[end - 1]._replace(value=judged), fmean(values[max(0, end - length) : end])))
+    return kept
+
+
+def _has_three_digits(points: Sequence[Point]) -> bool:
+    values = [point.value for point in points if math.isfinite(point.value)]
+    return all(float(f"{value:.{_PRINTED_DIGITS}g}") == value for value in values)
+
+
+def _communication(points: Sequence[Point], seconds_at: dict[float, float]) -> Record:
+    _check_rising("communication_seconds", [point.value for point in points])
+    timed = [point for point in points if point.steps in seconds_at]
+    if timed and (seconds := seconds_at[timed[-1].steps] - seconds_at[timed[0].steps]):
+        return {"reported_communication_share": (timed[-1].value - timed[0].value) / seconds}
+    return {}
+
+
+def figures_of(reports: Reports, run_seconds: float, was_stopped: bool, return_tag: str = "", kind: str = "") -> Record:
+    """The record's measurements. `kind` is 'training' or 'evaluation', or '' to infer that from the returns' tag."""
+    if reports.unread_lines:
+        reports.warnings.append(
+            f"{reports.unread_lines} of its lines looked like reports but could not be read, "
+            f"and the first was: {reports.first_unread}"
+        )
+    points = _timed_points(reports, run_seconds, was_stopped)
+    speed = _speed(points)
+    if not 0 < speed < math.inf:
+        raise ValueError("no time passed between its reports: report the seconds since the training began")
+    tag = reports.return_tag(return_tag)
+    if sum(tag in tags for tags in reports.tags_by_mode.values()) > 1:
+        reports.warnings.append(
+            f"its returns mix rows that are marked as training and as evaluation: log only one kind under {tag}"
+        )
+    are_events = not reports.are_printed and not reports.is_monitor
+    warm_up = _start_of_warm_up(points, reports.series[tag]) if are_events else None
+    start_up = warm_up or max(0.0, points[0].seconds - points[0].steps / speed)
+    seconds_at = {point.steps: point.seconds for point in points}
+    figures: Record = {
+        "steps_per_second": speed,
+        "counts": {"environment_steps": int(points[-1].steps)},
+        "seconds": {"start_up": start_up, "total": points[-1].seconds - start_up},
+        "steps_from": reports.source,
+        "steps_unit": reports.unit,
+        "curve": [],
+        **_communication(reports.series["communication_seconds"], seconds_at),
+        **_late_speed(points, reports.warnings),
+    }
+    if not _has_own_clock(reports):
+        figures["reported_share"] = figures["seconds"]["total"] / run_seconds
+    if not warm_up and points[0].steps / speed > _UNSTEADY_FACTOR * points[0].seconds:
+        del figures["seconds"]["start_up"]
+        reports.warnings.append(
+            "its first report has too many steps for its speed, so its times include an unknown start-up: "
+            "it had a quick warm-up, or it resumed from a checkpoint and should save below {output}"
+        )
+    if return_tag and not reports.named(return_tag):
+        reports.warnings.append(f"it reported nothing under the tag {return_tag}")
+    if returns := _returns(reports, tag):
+        kind = kind or reports.return_kind(tag)
+        figures |= {"return_kind": kind, "return_tag": tag}
+        if reports.may_be_rounded and _has_three_digits(reports.series[tag]):
+            figures["return_digits"] = _PRINTED_DIGITS
+        for point, value in returns:
+            seconds = seconds_at.get(point.steps, point.seconds) - start_up
+            if point.steps < points[0].steps and not warm_up:
+                seconds = (points[0].seconds - start_up) * point.steps / points[0].steps
+            # A ratio of times to a target needs times above 0.
+            if point.steps and seconds > 0:
+                figures["curve"].append({"steps": int(point.steps), "seconds": seconds, f"{kind}_return": value})
+                if tag in _OF_SINGLE_EPISODES or (kind == "training" and len(reports.series[tag]) >= _CURVE_POINTS):
+                    figures["curve"][-1]["episode_return"] = point.value
+    return figures | {"warnings": reports.warnings}
+
+
+def unit_words(record: Record) -> str:
+    words = _UNITS.get(record.get("steps_unit", "")) or _UNITS[KNOWN if has_unit(record) else UNKNOWN_UNIT]
+    return f"{words} ({record['steps_factor']:g} for each count)" if "steps_factor" in record else words
+
+
+def what_was_read(record: Record) -> str:
+    """Lines for the terminal, with which a user can stop a study that misreads the program."""
+    last_return = "none"
+    if record["curve"]:
+        last = record["curve"][-1]
+        origin = f"in {record['return_kind']} ({record['return_tag']})"
+        last_return = f"{last[return_key(record)]:g} {origin}"
+        if record["return_tag"] in _OF_SINGLE_EPISODES and "episode_return" in last:
+            mean = f"the mean of up to {_AVERAGED_EPISODES} episodes is {last[return_key(record)]:g}"
+            last_return = f"{last['episode_return']:g} {origin}, and {mean}"
+    lines = [
+        f"steps from:  {record['steps_from']}",
+        f"last count:  {record['counts']['environment_steps']:,}",
+        f"unit:        {unit_words(record)}" + ("" if has_unit(record) else f". {UNIT_ADVICE.replace('`', '')}"),
+        f"last return: {last_return}",
+        *(f"warning:     {warning}" for warning in record["warnings"]),
+    ]
+    wrapper = textwrap.TextWrapper(100, "  ", " " * 15, break_on_hyphens=False)
+    return "\n".join(wrapper.fill(printable(line)) for line in lines)

@@ -1,0 +1,49 @@
+"""Whether there is a GPU for the cells that want one, and what experiments/gpu.sh has left of one."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+from prl.study.machine.build import Build
+from prl.study.running.freshness import RecordError
+from prl.study.running.gpu_result import FILE_NAME as FILE_NAME
+from prl.study.running.gpu_result import STAND_IN, is_stand_in
+
+
+def why_not(build: Build, options: dict[str, str]) -> str:
+    """Why cells that are compared on a GPU are not run here; empty if they are."""
+    if options.get("device", "").startswith("cuda") and "network" not in options and build.cuda_reason:
+        return build.cuda_reason
+    in_place = options.get("gpu-learner") == "in-place"
+    return build.gpu_reason or (build.gpu_learner_reason if in_place else "") or build.reason_refused(options)
+
+
+def stand_in_cells(plan: dict[str, Any], runs: dict[str, dict[int, dict[str, Any]]]) -> dict[str, str]:
+    """The cells that ran on a stand-in for a GPU, each with the reason why the report leaves it out."""
+    reasons = {}
+    for cell, records in runs.items():
+        options = dict(plan["cells"].get(cell, {}).get("options", {}))
+        # Other cells' records stay unread, since a report may read them only on demand.
+        if options.get("collect") != "gpu" and not options.get("device", "").startswith("cuda"):
+            continue
+        if any(is_stand_in(record.get("gpu", {}).get("device")) for record in records.values()):
+            reasons[cell] = STAND_IN
+    return reasons
+
+
+def read_kernels(folder: Path) -> dict[str, Any] | None:
+    """The document that gpu.sh has left in a folder of records, if it has. Raises RecordError for a torn or foreign one."""
+    path = folder / FILE_NAME
+    if not path.is_file():
+        return None
+    try:
+        document = json.loads(path.read_text(encoding="utf-8"))
+        device = document["context"]["device"]
+        names = [row["name"] for row in document["benchmarks"]]
+    except (OSError, ValueError, KeyError, TypeError) as error:
+        raise RecordError(f"{path} is no document of experiments/gpu.sh ({error!r}): run it again, or remove the file") from error
+    if not device or not names:
+        raise RecordError(f"{path} names no device or has no rows: run experiments/gpu.sh again, or remove the file")
+    return dict(document)

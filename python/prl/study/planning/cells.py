@@ -1,0 +1,220 @@
+"""Builds the configurations ('cells') of each group in a study file, with defaults for the keys that it omits."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import fields
+from typing import Any
+
+from prl.study.command.cell import PROGRAM, command_options
+from prl.study.costs.calibration import StepCosts
+from prl.study.planning.configuration import (
+    ALL_HOSTS,
+    PLACEHOLDER,
+    REPEATED_OPTIONS,
+    SHOWN,
+    STOPWATCH,
+    Configuration,
+    whole_number,
+)
+from prl.study.planning.study_file import Table, check_names, listed, option_text, split_cell
+from prl.study.planning.worker_counts import sweep_sizes
+from prl.modes import TABULAR
+from prl.records import COMMAND
+
+REPLICATES = 6
+_MOST_COPIES = 256
+_TAKEN_AS_GIVEN = (
+    *("unavailable", "near_cores", "kind", "when_oversubscribed", "needs_cores", "first_seed", "shared_launch"),
+    *("headline_replicates", "warm", "control", "scaling", "target_return", "tuning_seeds", "only_with_gpu"),
+    *("turn_rounds", "most_workers", "workers_divide", "blocking_share", "copies"),
+)
+# A mode's options are checked here, since a misspelt mode would otherwise be dropped from the plan as unsupported.
+# Study files are also read where no program is built, so a test checks that they have all of `prl list`.
+_MODES = {
+    "collect": ("serial", "threads", "processes", "mpi", "gpu"),
+    "inference": ("workers", "learner"),
+    "schedule": ("sync", "pipelined", "async", "lock-step", "free-running"),
+}
+_AGREEMENTS = ("none", "all-reduce", "hogwild", "server", "gossip")  # for algorithms with a network
+
+
+def prefix_of(study: str, group: str, content: Table) -> str:
+    return str(content.get("prefix", f"{study}.{group}-"))
+
+
+def _training_options(name: str, given: dict[str, Any]) -> dict[str, str]:
+    options = {}
+    for spelling, value in given.items():
+        # With its underscore, target_entropy is another option of `prl train`.
+        key = spelling if spelling == "target_entropy" else spelling.removeprefix("--").replace("_", "-")
+        if key in ("record", "progress"):
+            raise ValueError(f"the option '{key}' is set for each run: leave it out")
+        options[key] = option_text(key, value)
+        if key in _MODES and "{" not in options[key]:
+            check_names(key, "value", [options[key]], _MODES[key])
+    agreement = options.get("agreement", "none")
+    if options.get("algorithm") not in TABULAR and "config" not in options and "{" not in agreement:
+        check_names("agreement", "value", [agreement], _AGREEMENTS)
+    sweeps_threads = "{workers}" in (options.get("learner-threads"), options.get("threads-per-worker"))
+    if "{workers}" in name and options.get("collect", "serial") != "serial" and not sweeps_threads:
+        options.setdefault("workers", "{workers}")
+    return options
+
+
+def _stopped_at_target(options: dict[str, str], target: float) -> dict[str, str]:
+    if "stop-at-return" in options:
+        raise ValueError("a stopwatch stops each training at the group's target_return: omit stop-at-return")
+    if not options.keys() & {"evaluate-every", "config"}:
+        raise ValueError("a stopwatch sees the target only in evaluations: give the option evaluate-every")
+    return options | {"stop-at-return": str(target)}
+
+
+def _check_stopwatch(group: Table, keys: Table) -> None:
+    """Checks a group that times whole trainings. `keys` are the group's, with one configuration's overrides."""
+    if {listed(table.get("shows", ())) for table in (group, keys)} != {(STOPWATCH,)}:
+        raise ValueError("a stopwatch is for a whole group, and has its own tables: omit the other values of 'shows'")
+    if "target_return" not in keys:
+        raise ValueError("a stopwatch runs until a target is held: give target_return")
+    if not keys.get("timed", "seconds" not in keys) or keys.keys() & {"shared_launch", "warm"}:
+        raise ValueError("a stopwatch times whole launches: give timed = true, without shared_launch and warm")
+
+
+def _check_one_seed(group: Table, options: Table, is_program: bool) -> None:
+    """Checks that whole trainings which take turns are prl's own, and all have the same fixed seed."""
+    if is_program:
+        raise ValueError("only prl's own trainings can take turns: omit turn_rounds, or give this cell its own group")
+    seed = option_text("seed", group.get("options", {}).get("seed", "{replicate}"))
+    if "{replicate}" in seed or options.get("seed") != seed:
+        raise ValueError("with turn_rounds, a stopwatch times one seed in every row: give only the group a fixed seed")
+
+
+def _check_copies(name: str, keys: Table, options: Table) -> None:
+    """Checks that copies can be compared with the serial run of their group, turn by turn."""
+    if listed(keys.get("shows", ())) != (STOPWATCH,) or "turn_rounds" not in keys:
+        raise ValueError('copies take turns with whole trainings: give the group shows = ["stopwatch"] and turn_rounds')
+    if keys["copies"] == "{workers}" and "{workers}" not in name:
+        raise ValueError('copies = "{workers}" needs {workers} in the cell\'s name')
+    common = _training_options("", keys.get("options", {}))
+    if own := sorted(key for key in options if options[key] != common.get(key) and key != "stop-after"):
+        raise ValueError(f"copies repeat the group's serial run, and may only add stop-after: omit '{own[0]}'")
+    if keys["copies"] != "{workers}" and keys["copies"] > _MOST_COPIES:
+        raise ValueError(f"each of the copies needs a core: give at most {_MOST_COPIES}")
+    if (rounds := whole_number(options.get("stop-after", ""))) is not None and rounds <= keys["turn_rounds"]:
+        raise ValueError("the copies' last turn is not compared: give a stop-after above turn_rounds")
+
+
+def _configuration(prefix: str, name: str, group: str, content: Table) -> Configuration:
+    overridden, given = split_cell(content, content["cells"][name])
+    keys = {**content, **overridden}
+    program = tuple(keys.get("program", ()))
+    if program:
+        options = {key: str(value).lower() if isinstance(value, bool) else str(value) for key, value in given.items()}
+    elif "command" in keys:
+        program = PROGRAM
+        options = command_options(name, keys, content["cells"][name])
+        keys["record_kind"] = COMMAND
+        if "seed}" not in options["command"]:
+            keys["kind"] = "timing"
+    else:
+        options = _training_options(name, given)
+    if "copies" in keys:
+        _check_copies(name, keys, options)
+    if STOPWATCH in (*listed(content.get("shows", ())), *listed(keys.get("shows", ()))):
+        _check_stopwatch(content, keys)
+        if "turn_rounds" in keys:
+            _check_one_seed(content, options, bool(program))
+        if not program:
+            options = _stopped_at_target(options, keys["target_return"])
+    if len(counting := sorted(keys.keys() & {"worker_counts", "most_workers", "workers_divide"})) > 1:
+        raise ValueError(f"{' and '.join(counting)} each set the values of {{workers}}: give only one")
+    hosts = keys.get("hosts", 1)
+    if program or options.get("collect") != "mpi" or options.get("spawn-actors") == "true":
+        if overridden.get("hosts", 1) != 1:
+            raise ValueError("'hosts' needs collect = \"mpi\", without spawn-actors")
+        hosts = 1
+    return Configuration(
+        name=prefix + name,
+        group=group,
+        title=keys.get("title", group),
+        replicates=keys.get("replicates", REPLICATES),
+        timed=keys.get("timed", "seconds" not in keys),
+        seconds=float(keys.get("seconds", 0)),
+        options=tuple(options.items()),
+        program=program,
+        record_kind=keys.get("record_kind", "train") if program else "train",
+        sources=listed(keys.get("sources", ())),
+        omit_in=listed(keys.get("omit_in", ())),
+        fixed_seeds="first_seed" in keys,
+        baseline=keys.get("baseline", ""),
+        shows=() if "copies" in keys else listed(keys.get("shows", SHOWN)),
+        worker_counts=tuple(sorted(set(keys.get("worker_counts", ())))),
+        hosts=ALL_HOSTS if hosts == "all" else hosts,
+        **{key: keys[key] for key in _TAKEN_AS_GIVEN if key in keys},
+    )
+
+
+def _baseline(study: str, group: str, groups: Table) -> str:
+    """The full name of a group's baseline. The file may omit the study's name, and the group's for its own cells."""
+    given = groups[group].get("baseline")
+    if given is None:
+        return ""
+    names = [prefix_of(study, name, content) + cell for name, content in groups.items() for cell in content["cells"]]
+    for prefix in (prefix_of(study, group, groups[group]), f"{study}.", ""):
+        for name in names:
+            if re.fullmatch(re.escape(name).replace(r"\{workers\}", r"(\d+|\{workers\})"), prefix + given):
+                return str(prefix + given)
+    check_names(f"groups.{group}.baseline", "cell", [given], [*groups[group]["cells"], *names])
+    return ""
+
+
+def configurations_of(study: str, groups: Table) -> list[Configuration]:
+    """The configurations of all groups. Raises ValueError, which names the faulty cell."""
+    cells: dict[str, Configuration] = {}
+    for group, content in groups.items():
+        prefix = prefix_of(study, group, content)
+        keys = {**content, "baseline": _baseline(study, group, groups)}
+        for name in content["cells"]:
+            try:
+                if prefix + name in cells:
+                    raise ValueError(f"another cell has the full name '{prefix + name}' too")
+                cells[prefix + name] = _configuration(prefix, name, group, keys)
+            except ValueError as error:
+                raise ValueError(f"groups.{group}.cells.{name}: {error}") from error
+    return list(cells.values())
+
+
+def place_of(cell: Configuration) -> str:
+    """The configuration's key in the study's file."""
+    return f"groups.{cell.group}.cells.{cell.name.split(f'.{cell.group}-', 1)[-1]}"
+
+
+def check_placeholders(cell: Configuration, amounts: Iterable[str]) -> None:
+    """Raises ValueError for a placeholder that is neither built in nor one of the profile's variables, `amounts`."""
+    place = place_of(cell)
+    if isinstance(cell.replicates, str):
+        if cell.replicates.isdecimal():
+            raise ValueError(f"{place}: replicates cannot be '{cell.replicates}': write the number without quotes")
+        check_names(f"{place}: replicates", "amount", [cell.replicates], amounts)
+    sweep = ["workers", *sweep_sizes(1)]
+    check_names(place, "placeholder", [found["name"] for found in PLACEHOLDER.finditer(cell.name)], sweep)
+    for key, value in cell.options:
+        # An environment, a network or another program may have its own use for braces.
+        if "{" not in value or key in REPEATED_OPTIONS or cell.program:
+            continue
+        known = [*amounts, *sweep, "one_worker_less", "all_cores", "replicate", "seed_offset"]
+        if key == "step-cost":
+            known += [cost.name for cost in fields(StepCosts)]
+        check_names(f"{place}: {key}", "placeholder", [found["name"] for found in PLACEHOLDER.finditer(value)], known)
+
+
+def check_design(cells: Sequence[Configuration]) -> None:
+    """Raises ValueError where the standard page would describe the runs as something that they are not."""
+    for cell in cells:
+        compares_seeds = cell.shows_learning and not cell.times_whole_runs
+        if cell.option("seed").isdecimal() and compares_seeds and cell.replicates != 1:
+            raise ValueError(f"{place_of(cell)}: with the option 'seed' all replicates are one run: use first_seed")
+        sizes = {other.option("envs") + other.option("n-envs") for other in cells if other.group == cell.group}
+        if cell.scaling == "weak" and len(sizes) == 1 and "workers}" not in min(sizes) and not cell.program:
+            raise ValueError(f'groups.{cell.group}: weak scaling needs environments that grow: envs = "{{4*workers}}"')

@@ -1,0 +1,440 @@
+"""Runs a plan: skips what is fresh, starts the rest, puts finished records in place, notes what failed."""
+
+from __future__ import annotations
+
+import json
+import math
+import os
+import sys
+import time
+from collections import defaultdict, deque
+from collections.abc import Sequence
+from contextlib import ExitStack
+from dataclasses import dataclass, field, replace
+from datetime import UTC, datetime
+from functools import cache, cached_property, partial
+from itertools import count, groupby, takewhile
+from pathlib import Path
+from string import digits
+from typing import Any
+
+from prl.study.command.progress import what_was_read
+from prl.study.machine.build import Build
+from prl.study.machine.hosts import command_across
+from prl.study.running.freshness import RecordError, append_fields, check_provenance, is_fresh, read_measurement, remove_stale
+from prl.study.planning.runs import THEN, Run, Stage
+from prl.study.running.import_path import import_settings
+from prl.study.running.progress import Progress, warn
+from prl.study.running.scratch import Scratch
+from prl.study.running.sittings import compared_cells, to_repeat
+from prl import core_distance
+from prl.core_distance import CoreDistance
+from prl.launcher import BenchmarkError, Child
+from prl.machine_load import RUN_LIMIT, LoadWatch
+from prl.measuring.copies import Copies
+from prl.measuring.series import Series, Speedup, spread
+from prl.measuring.turn_taking import Launch, TurnTaking
+from prl.measuring.warm import WarmProgram
+from prl.records import COMMAND
+from prl.redaction import redacted
+
+_POLL_SECONDS = 0.02
+_TIMEOUT_FACTOR = 20.0
+_TIMEOUT_AT_LEAST_SECONDS = 180.0
+_REPEAT_MARGIN = 1.25  # a repeat may be slower than the run that it replaces
+_LOAD_AT_LEAST_SECONDS = 0.3  # the kernel counts busy time in hundredths of a second
+# The system's own services disturb a single run now and then, so a warning takes several among the latest timed runs.
+_LATEST_RUNS = 12
+_DISTURBED_RUNS = 3
+_SERIES = ("curve", "diagnostics", "seconds")  # They make most of a record, and hold only numbers.
+
+
+def budget_key(stage: Stage) -> str:
+    """Under which the progress counts a stage's seconds for open questions."""
+    return f"{stage.study}.{stage.group}"
+
+
+@dataclass
+class Execution:
+    """`records`: the folder of finished records. Runs write to `running` and their records are moved when whole."""
+
+    build: Build
+    records: Path
+    failures: dict[str, str] = field(default_factory=dict)  # by record name
+    failed_cells: dict[str, str] = field(default_factory=dict)  # by cell name
+    _settled: set[str] = field(default_factory=set)  # records of the runs that were done or dropped
+    kept: set[str] = field(default_factory=set)  # records that the earlier report needs, which no new one removes
+    deadline: float = math.inf  # by time.monotonic()
+    trusts_estimates: bool = True  # a run that takes far longer than its estimate is taken to hang
+    postponed: dict[str, str] = field(default_factory=dict)  # by record: the cell of a run that the deadline has cut
+    _taken: dict[str, float] = field(default_factory=dict)  # by cell: the seconds of its last run
+    repeats_passes: bool = False  # so that each is from one sitting
+    sitting: str = field(default_factory=lambda: datetime.now(UTC).isoformat())
+    _latest_loads: deque[float] = field(default_factory=lambda: deque(maxlen=_LATEST_RUNS))
+    _warned_of_load: bool = False
+    first_pass_was_cut: bool = False  # by the deadline, so the same budget would get no further
+    _whole_runs: dict[str, Launch] = field(default_factory=dict)  # by record: the whole trainings that take turns now
+
+    @property
+    def running(self) -> Path:
+        return self.records / ".running"
+
+    def prepare(self) -> None:
+        self.running.mkdir(parents=True, exist_ok=True)
+        for left_over in self.running.iterdir():
+            left_over.unlink()
+
+    def due(self, run: Run) -> bool:
+        """Whether the run has to be done. A file in its place that is no record of it is named and replaced."""
+        path = self.records / run.record
+        try:
+            return not is_fresh(path, self.build.identity(), run.record_kind)
+        except RecordError as error:
+            print(f"reproduce: {error}: not used, the run is repeated", file=sys.stderr)
+            path.unlink()
+            return True
+
+    def command(self, run: Run) -> list[str]:
+        is_watched = getattr(run.cell, "times_whole_runs", False) or getattr(run.cell, "copies", 0)
+        style = "plain" if is_watched else "none"
+        progress = () if run.program else ("--progress", style)
+        record = os.path.relpath(self.running / run.record)
+        command = [*import_settings(run.program), *self.words(run), *progress, "--record", record]
+        if run.record_kind == COMMAND:
+            command += ["--outputs", str(self.records.parent / "runs")]
+        return command_across(run.hosts, run.ranks, command, self.build.program) if run.hosts else command
+
+    def _arguments(self, run: Run) -> list[str]:
+        """The words of the command that follow the program."""
+        return self.command(run)[len(import_settings(run.program)) + len(run.program) :]
+
+    def words(self, run: Run) -> list[str]:
+        """The run as a command without a record."""
+        return run.words(self.build.program, sys.executable)
+
+    @cached_property
+    def _cores(self) -> CoreDistance:
+        program = self.build.program.with_name(core_distance.PROGRAM)
+        return CoreDistance(lambda: core_distance.measure(program))
+
+    def run_stage(self, stage: Stage, due: set[str], progress: Progress) -> None:
+        """Does the runs of `stage` whose records are in `due`, stage.slots at a time."""
+        self.run_stages([stage], due, progress)
+
+    def run_stages(self, stages: Sequence[Stage], due: set[str], progress: Progress) -> None:
+        """Their passes are spread over the time that all of them take."""
+        with ExitStack() as stack:
+            self._scratch = stack.enter_context(Scratch(self.records))
+            self._warm: dict[str, WarmProgram] = defaultdict(lambda: stack.enter_context(WarmProgram(folder=self._scratch.folder)))
+            compared = compared_cells(stages) if self.repeats_passes else []
+            for series in spread(*(self._series_of(stage, due, progress) for stage in stages)):
+                for cells in compared:
+                    if not cells.isdisjoint(series.least):
+                        self._repeat_pass(stages, cells, series.passes, progress)
+        for stage in stages:
+            if stage.budget_seconds:
+                progress.dropped(budget_key(stage))
+
+    def _series_of(self, stage: Stage, due: set[str], progress: Progress) -> Series[str, Any]:
+        if any(run.turn_rounds for run in stage.runs):
+            return self._in_turns(stage, due, progress)
+        if stage.shared_launch or stage.slots > 1:
+            return self._in_batches(stage, due, progress)
+        return self._run_by_run(stage, due, progress)
+
+    def _in_turns(self, stage: Stage, due: set[str], progress: Progress) -> Series[str, bool]:
+        """A pass is one launch of every row. If any of its runs is due, all are done, so that they take turns."""
+        rounds = max(run.turn_rounds for run in stage.runs)
+        whole_runs = any(getattr(run.cell, "times_whole_runs", False) for run in stage.runs)
+        taking = TurnTaking(rounds, partial(self._show_turns, stage, progress), whole_runs)
+
+        def take(_: str, index: int) -> bool:
+            planned = [run for run in stage.runs if run.replicate == index + 1]
+            runs = [run for run in planned if run.cell.name not in self.failed_cells]
+            seconds = sum(self._taken.get(run.cell.name, 0.0) for run in runs)
+            missing = [run for run in planned if run.record in due and run.record not in self._settled]
+            wanted = [run for run in missing if not self._dropped(run, progress, seconds)]
+            if not wanted:
+                return True
+            repeats = [run for run in runs if run not in missing]
+            for run in repeats:
+                progress.added(run.record, run.estimate_seconds, "repeats")
+            runs = [run for run in runs if run in wanted or run in repeats]
+            self._run_in_turns([run for run in runs if run.turn_rounds], taking, progress)
+            for run in runs:
+                if not run.turn_rounds:
+                    self._run_alone(run, progress)
+            # The earlier record of a repeat that the deadline has cut stays in the plan.
+            for run in repeats:
+                self.postponed.pop(run.record, None)
+            return True
+
+        return Series(take, {stage.title: max(run.replicate for run in stage.runs)})
+
+    def _show_turns(self, stage: Stage, progress: Progress) -> None:
+        rows = []
+        spent = 0.0
+        width = max(len(run.cell.name) for run in stage.runs)
+        for run in stage.runs:
+            if launch := self._whole_runs.get(run.record):
+                mode = run.cell.name.ljust(width).removeprefix(f"{stage.study}.{stage.group}-")
+                rows.append(f"  {mode} {launch.status()}")
+                spent += min(launch.seconds, run.estimate_seconds)
+        progress.running([f"{stage.title}, in turns"], rows, spent)
+
+    def _run_in_turns(self, runs: list[Run], taking: TurnTaking, progress: Progress) -> None:
+        # The baseline is a group's first row. In the middle of the order, its turns are nearest to all others.
+        middle = len(runs) // 2
+        runs = runs[middle:] + runs[:middle]
+        launches = []
+        for run in runs:
+            command = [*self._scratch.mpi_settings, *self.command(run)]
+            copies = getattr(run.cell, "copies", 0)
+            program = Copies(copies, self._scratch.folder) if copies else WarmProgram(folder=self._scratch.folder)
+            launches.append(Launch(command, partial(self._allowed_seconds, run), program=program))
+            if taking.whole_runs:
+                self._whole_runs[run.record] = launches[-1]
+        seen: dict[str, Any] = {"sitting": self.sitting, "started_at": datetime.now(UTC).timestamp()}
+        before = self._cores.look()
+        watch = LoadWatch(os.sched_getaffinity(0))
+        begin = time.monotonic()
+        taking.run(launches)
+        self._whole_runs.clear()
+        seconds = time.monotonic() - begin
+        if time.monotonic() >= self.deadline and not self._taken:
+            self.first_pass_was_cut = True
+        seen["steal"] = round(watch.load().steal, 3)
+        if seconds >= _LOAD_AT_LEAST_SECONDS and not any(launch.failure for launch in launches):
+            seen["other_load"] = round(watch.load().lost, 3)
+            self._warn_if_busy(seen["other_load"], progress)
+        if before.round_trip_seconds:
+            seen["cores"] = self._cores.document(before, self._cores.look(), 0)
+        for run, launch in zip(runs, launches, strict=True):
+            turns: dict[str, Any] = {"count": launch.turns, "rows_alive": launch.rows_alive, "started_alone": launch.started_alone}
+            if taking.whole_runs:
+                turns["spans"] = launch.program.spans
+            if isinstance(launch.program, Copies):
+                turns["spans_by_copy"] = launch.program.spans_by_copy
+            reason = launch.failure or self._accept(run, seen | {"turns": turns})
+            own_seconds = launch.seconds if taking.whole_runs else seconds / len(runs)
+            self._note(run, reason, own_seconds, 1.0, progress)
+
+    def _repeat_pass(self, stages: Sequence[Stage], cells: set[str], replicate: int, progress: Progress) -> None:
+        """It follows the pass's missing runs, so a short budget goes to those, and one that fails repeats nothing."""
+        working = cells - self.failed_cells.keys()
+        runs = [run for stage in stages for run in self.with_further_runs(stage).runs if run.replicate == replicate]
+        repeats = to_repeat((run for run in runs if run.cell.name in working), self.records, self.sitting)
+        if time.monotonic() + _REPEAT_MARGIN * sum(repeats.values()) >= self.deadline:
+            return
+        for run, seconds in repeats.items():
+            progress.added(run.record, seconds, "repeats")
+            self._run_alone(run, progress)
+            # The earlier record of a repeat that the deadline has cut stays in the plan.
+            if self.postponed.pop(run.record, None) or run.record in self.failures:
+                return
+
+    def with_further_runs(self, stage: Stage) -> Stage:
+        """With those that its questions have got, in this call or an earlier one."""
+        runs = list(stage.runs)
+        for last in {run.cell.name: run for run in stage.runs if stage.budget_seconds}.values():
+            assert stage.further
+            further = (stage.further(last.cell, replicate) for replicate in count(last.replicate + 1))
+            runs += takewhile(lambda run: run.record in self.failures or (self.records / run.record).is_file(), further)
+        return replace(stage, runs=tuple(runs))
+
+    def _in_batches(self, stage: Stage, due: set[str], progress: Progress) -> Series[str, bool]:
+        """A pass is a shared launch, or all the runs that are not timed."""
+        waiting = [run for run in stage.runs if run.record in due and run.record not in self._settled]
+        batches = [list(runs) for _, runs in groupby(waiting, lambda run: stage.shared_launch and run.replicate)]
+
+        def take(_: str, index: int) -> bool:
+            if stage.shared_launch:
+                self._run_in_one_launch([run for run in batches[index] if not self._dropped(run, progress)], progress)
+            else:
+                self._run_side_by_side(batches[index], min(stage.slots, self.build.real_cores), progress)
+            return True
+
+        return Series(take, {stage.title: len(batches)})
+
+    def _run_by_run(self, stage: Stage, due: set[str], progress: Progress) -> Series[str, Run]:
+        """A run with a fresh record is not done again, but counts. So a second call ends where the first one did."""
+        planned: dict[str, list[Run]] = defaultdict(list)
+        for run in stage.runs:
+            planned[run.cell.name].append(run)
+
+        def take(cell: str, index: int) -> Run | None:
+            runs = planned[cell]
+            run = runs[index] if index < len(runs) or not stage.further else stage.further(runs[0].cell, index + 1)
+            if cell not in self.failed_cells and index >= len(runs) and self.due(run):
+                if self._too_late_for(run):
+                    return None
+                progress.added(run.record, run.estimate_seconds or self._taken.get(cell, 0.0), budget_key(stage))
+                self._run_alone(run, progress)
+            elif run.record in due and run.record not in self._settled and not self._dropped(run, progress):
+                self._run_alone(run, progress)
+            if cell not in self.failed_cells and run.record not in self.postponed:
+                return run
+            for later in runs[index + 1 :]:
+                if later.record in due and later.record not in self._settled:
+                    self._dropped(later, progress)
+            return None
+
+        @cache
+        def speed(record: str, kind: str) -> float:
+            return float(read_measurement(self.records / record, kind)["steps_per_second"])
+
+        least = {cell: len(runs) for cell, runs in planned.items()}
+        questions = [
+            Speedup(one.cells, [one.against], lambda run: speed(run.record, run.record_kind), min(map(least.__getitem__, one.cells)), one.threshold)
+            for one in stage.questions
+            if stage.budget_seconds
+        ]
+        seconds = {cell: runs[0].estimate_seconds for cell, runs in planned.items() if runs[0].estimate_seconds}
+        return Series(take, least, questions, stage.budget_seconds, seconds)
+
+    def _too_late_for(self, run: Run) -> bool:
+        return time.monotonic() + self._taken.get(run.cell.name, 0.0) >= self.deadline
+
+    def _dropped(self, run: Run, progress: Progress, pass_seconds: float = 0.0) -> bool:
+        """Whether the run is left out: another one of its cell has failed, or it would not end before the deadline."""
+        if run.cell.name in self.failed_cells:
+            self.failures[run.record] = self.failed_cells[run.cell.name]
+        elif self._too_late_for(run) or time.monotonic() + pass_seconds >= self.deadline:
+            self.postponed[run.record] = run.cell.name
+        else:
+            return False
+        self._settled.add(run.record)
+        progress.dropped(run.record)
+        return True
+
+    def _run_side_by_side(self, waiting: list[Run], slots: int, progress: Progress) -> None:
+        active: list[tuple[Run, Child]] = []
+        waiting.sort(key=lambda run: run.estimate_seconds, reverse=True)  # the last ones are short: no core waits long
+        try:
+            while waiting or active:
+                while waiting and len(active) < slots:
+                    run = waiting.pop(0)
+                    if not self._dropped(run, progress):
+                        # Otherwise every run would choose the fastest kind of core, and leave the others idle.
+                        command = ["env", "PRL_CORES=all", *self.command(run)]
+                        active.append((run, Child(command, self._allowed_seconds(run))))
+                time.sleep(_POLL_SECONDS)
+                progress.running([f"{run.title} ({child.seconds:.0f} s)" for run, child in active])
+                for run, child in [pair for pair in active if pair[1].poll() is not None]:
+                    active.remove((run, child))
+                    self._finish(run, child, 1.0 / slots, progress)
+        finally:
+            for _, child in active:
+                child.__exit__()
+
+    def _run_in_one_launch(self, runs: list[Run], progress: Progress) -> None:
+        """For a program whose start-up takes longer than its runs. Records that it wrote before a failure count."""
+        if not runs:
+            return
+        command = self.command(runs[0])
+        for run in runs[1:]:
+            command += [THEN, *self._arguments(run)]
+        estimate = sum(run.estimate_seconds for run in runs) or 1.0
+        watch = LoadWatch(os.sched_getaffinity(0))
+        with Child(command, self._allowed_seconds(*runs)) as child:
+            status = child.finish(lambda: progress.running([f"{runs[0].title} and {len(runs) - 1} more ({child.seconds:.0f} s)"]))
+            seen = {"steal": round(watch.load().steal, 3)}
+            for run in runs:
+                reason = child.reason() if status and not (self.running / run.record).exists() else self._accept(run, seen)
+                self._note(run, reason, child.seconds * run.estimate_seconds / estimate, 1.0, progress)
+
+    def _run_alone(self, run: Run, progress: Progress) -> None:
+        """With the machine for itself. Its record keeps its wall time, and how the cores lay before and after it."""
+        before, begin, command, reason = self._cores.look(), time.monotonic(), self.command(run), ""
+        seen: dict[str, Any] = {"sitting": self.sitting, "started_at": datetime.now(UTC).timestamp()}
+
+        def tick() -> None:
+            progress.running([f"{run.title} ({time.monotonic() - begin:.0f} s)"])
+
+        watch = LoadWatch(os.sched_getaffinity(0))
+        if warm := getattr(run.cell, "warm", ""):
+            try:
+                self._warm[warm].turn(command, self._arguments(run), self._allowed_seconds(run), run.cell.name, tick)
+            except BenchmarkError as error:
+                reason = str(error)
+        else:
+            with Child(command, self._allowed_seconds(run)) as child:
+                reason = child.reason() if child.finish(tick) else ""
+                seen["wall_seconds"] = child.seconds
+            # Another program may leave processes that nobody waits for, whose CPU time would count as that of others.
+            may_leave_processes = run.program and run.record_kind != COMMAND
+            if not (reason or run.hosts or may_leave_processes) and seen["wall_seconds"] >= _LOAD_AT_LEAST_SECONDS:
+                seen["other_load"] = round(watch.load().lost, 3)
+                self._warn_if_busy(seen["other_load"], progress)
+        seen["steal"] = round(watch.load().steal, 3)
+        if before.round_trip_seconds:
+            seen["cores"] = self._cores.document(before, self._cores.look(), 0)
+        self._note(run, reason or self._accept(run, seen), time.monotonic() - begin, 1.0, progress)
+
+    def _warn_if_busy(self, other_load: float, progress: Progress) -> None:
+        self._latest_loads.append(other_load)
+        high_loads = [load for load in self._latest_loads if load > RUN_LIMIT]
+        if len(high_loads) >= _DISTURBED_RUNS and not self._warned_of_load:
+            self._warned_of_load = True
+            progress.close()
+            least = f"{100 * min(high_loads):.0f} %"
+            warn(f"other processes or virtual machines took at least {least} of the cores, so timings are unreliable")
+
+    @staticmethod
+    def _timeout(run: Run) -> float:
+        return max(_TIMEOUT_AT_LEAST_SECONDS, _TIMEOUT_FACTOR * run.estimate_seconds)
+
+    def _allowed_seconds(self, *runs: Run) -> float:
+        left = self.deadline - time.monotonic()
+        if not (self.trusts_estimates and all(run.estimate_seconds for run in runs)):
+            return left
+        return min(left, sum(map(self._timeout, runs)))
+
+    def _finish(self, run: Run, child: Child, share: float, progress: Progress) -> None:
+        """`share`: the part of the machine that the run had."""
+        seconds = child.seconds
+        with child:
+            reason = child.reason() if child.poll() != 0 else self._accept(run, None)
+        self._note(run, reason, seconds, share, progress)
+
+    def _note(self, run: Run, reason: str, seconds: float, share: float, progress: Progress) -> None:
+        """`reason`: why the run failed; empty if it did not."""
+        if reason and time.monotonic() >= self.deadline and self._dropped(run, progress):
+            return
+        if run.record_kind == COMMAND:
+            # This status is that of the measuring program, whose message has the command's own.
+            reason = reason.removesuffix(" (exit status 1)")
+        is_first = run.cell.name not in self._taken
+        self._taken[run.cell.name] = seconds
+        self._settled.add(run.record)
+        if reason:
+            self.failures[run.record] = self.failed_cells[run.cell.name] = reason
+        progress.finished(run.record, run.title, seconds, share, f"failed: {reason}" if reason else "")
+        # Two worker counts of a command show whether its steps are those of all workers. More would only fill the screen.
+        sweep = [cell for cell in self._taken if cell.rstrip(digits) == run.cell.name.rstrip(digits)]
+        is_shown = len(sweep) <= 2 or not run.cell.name.rstrip(digits).endswith("-")
+        if run.record_kind == COMMAND and is_first and is_shown and not reason:
+            record = read_measurement(self.records / run.record, COMMAND)
+            progress.say(f"read from the first run of {run.cell.name}:\n{what_was_read(record)}")
+
+    def _accept(self, run: Run, seen: dict[str, Any] | None) -> str:
+        """Moves the record into place, with what was `seen` from outside; why it cannot be, otherwise."""
+        written = self.running / run.record
+        try:
+            record = read_measurement(written, run.record_kind)
+            check_provenance(written, record, self.build.identity())
+        except RecordError as error:
+            return str(error)
+        if run.hosts and len(record.get("hosts", run.hosts)) != len(run.hosts):
+            return f"its ranks were to span {len(run.hosts)} hosts, but ran on {len(record['hosts'])}"
+        if seen and run.record_kind == COMMAND:
+            seen.pop("wall_seconds", None)  # The record's own leaves out the measuring program.
+        described = {key: value for key, value in record.items() if key not in _SERIES}
+        if (shared := redacted(described)) != described:
+            written.write_text(json.dumps(record | shared), encoding="utf-8")
+        if seen:
+            append_fields(written, seen)
+        final = self.records / run.record
+        written.replace(final)
+        remove_stale(final, self.kept)
+        return ""

@@ -1,0 +1,133 @@
+"""Which record belongs to which run, and whether it may be kept.
+
+A record's file name is readable and ends in a hash of everything that decides its content: arguments, compiled
+sources, flags, compiler, libraries, instruction set, processor and its caches, and the files and packages that the run
+reads (inputs.py). A changed one gives another name, so the old record is not found and the run is repeated.
+
+A record is damaged if it is cut off, or if a field that the report reads has the wrong type. `make reproduce` measures
+it again, while `make plots` names it and stops. A damaged record that is also stale is named and left out.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import re
+from collections.abc import Container, Iterable
+from pathlib import Path
+from typing import Any
+
+from prl.study.running.field_types import wrong_field
+from prl.output_file import replace_file
+from prl.row_tables import read_with_tables
+
+SCHEMA_VERSION = 1
+_HASH_LENGTH = 10
+
+
+class RecordError(ValueError):
+    """One line that names the file and says what is wrong with it."""
+
+
+def record_name(cell: str, replicate: int, arguments: list[str], identity: dict[str, Any]) -> str:
+    canonical = json.dumps({"arguments": arguments, **identity}, sort_keys=True, separators=(",", ":"))
+    digest = hashlib.sha256(canonical.encode()).hexdigest()[:_HASH_LENGTH]
+    return f"{cell}.{replicate}-{digest}.json"
+
+
+def digest_of_sources(root: Path, patterns: Iterable[str]) -> str:
+    """Of files that a record depends on and the build's own digest leaves out: that one covers the runner's sources alone.
+    A pattern may hold *. Raises ValueError for one that matches no file, since its records would never go stale."""
+    digest = hashlib.sha256()
+    for pattern in patterns:
+        paths = [] if os.path.isabs(pattern) else sorted(path for path in root.glob(pattern) if path.is_file())
+        folder, name = os.path.split(pattern)
+        if not paths and folder in ("experiments", "benchmarks"):
+            # The first release's study files name sources that now lie in subfolders.
+            paths = sorted(path for path in (root / folder).rglob(name) if path.is_file() and path.suffix != ".pyc")
+        if not paths:
+            raise ValueError(f"the sources pattern '{pattern}' matches no file below {root}")
+        for path in paths:
+            digest.update(path.read_bytes())
+    return digest.hexdigest()
+
+
+def read_json(path: Path, kind: str) -> dict[str, Any]:
+    """The document in `path`. Raises RecordError unless it is a whole one of this kind and schema."""
+    try:
+        data = read_with_tables(path.read_text(encoding="utf-8"))
+    except FileNotFoundError as error:
+        raise RecordError(f"{path} is missing") from error
+    except (OSError, ValueError) as error:
+        raise RecordError(f"{path} is torn or no record ({error}): delete it and measure it again") from error
+    if not isinstance(data, dict) or data.get("kind") != kind:
+        raise RecordError(f"{path} is a foreign file: expected a JSON record of kind '{kind}'")
+    if data.get("schema_version") != SCHEMA_VERSION:
+        raise RecordError(f"{path} has schema {data.get('schema_version')!r}, expected {SCHEMA_VERSION}")
+    if fault := wrong_field(data, kind):
+        raise RecordError(f"{path} is damaged ({fault})")
+    return data
+
+
+def read_run_record(path: Path) -> dict[str, Any]:
+    """A run's record. Raises RecordError if it is torn, foreign or was interrupted."""
+    record = read_json(path, "train")
+    missing = [key for key in ("configuration", "provenance", "machine", "steps_per_second", "seconds") if key not in record]
+    if missing:
+        raise RecordError(f"{path} lacks {', '.join(missing)}: no record of the runner")
+    if record.get("interrupted"):
+        raise RecordError(f"{path} is of an interrupted run")
+    return record
+
+
+def read_measurement(path: Path, kind: str) -> dict[str, Any]:
+    """The record of a run, by whichever program. Raises RecordError."""
+    if kind == "train":
+        return read_run_record(path)
+    record = read_json(path, kind)
+    missing = [key for key in ("provenance", "machine") if key not in record]
+    if missing:
+        raise RecordError(f"{path} lacks {', '.join(missing)}: it does not say where it comes from")
+    return record
+
+
+def check_provenance(path: Path, record: dict[str, Any], identity: dict[str, Any]) -> None:
+    """Raises RecordError if the record says that it comes from other sources or another machine than its name."""
+    said = (("provenance", "source_digest"), ("provenance", "instruction_set"), ("machine", "cpu"), ("machine", "caches"))
+    for place, key in said:
+        if record[place].get(key) != identity[key]:
+            raise RecordError(f"{path} comes from another {'build' if place == 'provenance' else 'machine'}")
+
+
+def is_fresh(path: Path, identity: dict[str, Any], kind: str = "train") -> bool:
+    """Whether the run need not be repeated. Raises RecordError for a file that stands there and is no such record."""
+    if not path.exists():
+        return False
+    check_provenance(path, read_measurement(path, kind), identity)
+    return True
+
+
+def remove_stale(path: Path, kept: Container[str] = ()) -> None:
+    """Removes the records that `path`, just written, replaces: same cell and replicate, another hash, not `kept`."""
+    stem = path.name[: -len("-.json") - _HASH_LENGTH]
+    pattern = re.compile(rf"{re.escape(stem)}-[0-9a-f]{{{_HASH_LENGTH}}}\.json")
+    for name in filter(pattern.fullmatch, os.listdir(path.parent)):
+        if name != path.name and name not in kept:
+            path.with_name(name).unlink()
+
+
+def append_fields(path: Path, fields: dict[str, Any]) -> None:
+    """Adds to a record's text, because encoding thousands of rounds again can take longer than training them."""
+    members = path.read_text(encoding="utf-8").rstrip().removesuffix("}").rstrip()
+    added = json.dumps(fields, indent=1).removeprefix("{")
+    path.write_text(f"{members},{added}\n", encoding="utf-8")
+
+
+def write_json(path: Path, data: dict[str, Any]) -> None:
+    write_whole(path, json.dumps(data, indent=1, sort_keys=True) + "\n")
+
+
+def write_whole(path: Path, content: str | bytes) -> None:
+    """Writes to a temporary name and renames, so that no reader ever sees half a file."""
+    replace_file(path, content.encode() if isinstance(content, str) else content)
