@@ -19,8 +19,6 @@ from typing import Any
 from benchmarks.advice import predictions, sb3, targets
 from benchmarks.advice.rule_of_thumb import rule_of_thumb
 from benchmarks.ending import end_with
-from prl.study.machine.build import BuildError, describe_build
-from prl.study.running.freshness import write_json
 from prl.advice import workload as workloads
 from prl.advice.candidates import Candidate, candidates
 from prl.advice.findings import Question, advise
@@ -30,6 +28,8 @@ from prl.advice.race import Race, by_promise, length_of_launch
 from prl.errors import Error
 from prl.launcher import BenchmarkError
 from prl.measuring.estimates import typical
+from prl.study.machine.build import BuildError, describe_build
+from prl.study.running.freshness import write_json
 
 ROOT = Path(__file__).resolve().parents[1]
 # None of these was used to build the model or the race. All have 8 environments.

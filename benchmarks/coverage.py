@@ -17,14 +17,14 @@ from pathlib import Path
 from statistics import fmean, median
 
 from benchmarks.ending import end_with
-from prl.study.machine.build import BuildError, describe_build
-from prl.study.running.freshness import RecordError, read_json, write_whole
 from prl import core_distance
 from prl.core_distance import CoreDistance, placements
 from prl.interleave import control_rows, launch_interleaved
 from prl.measuring.decisions import may_stop
 from prl.measuring.estimates import LOOKS, half_width, typical
 from prl.statistics import Estimate
+from prl.study.machine.build import BuildError, describe_build
+from prl.study.running.freshness import RecordError, read_json, write_whole
 from prl.text_table import text_table
 
 ROOT = Path(__file__).resolve().parents[1]

@@ -16,9 +16,9 @@ from matplotlib.patches import Rectangle
 from benchmarks.filters import LARGE_SIZES, PICTURES, names_in_picture
 from benchmarks.speedup import summarise
 from benchmarks.table import short_name, was_not_run
-from prl.report.figures.drawing import GREY, style, svg_bytes
 from prl.measuring.decisions import Side, compared
 from prl.modes import FIVE_MODES
+from prl.report.figures.drawing import GREY, style, svg_bytes
 from prl.statistics import Estimate
 
 Matrix = dict[str, dict[str, float]]  # by algorithm and mode; NaN where the machine could not run it

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from benchmarks.matrix_figure import Matrix, Speedup
 from plots.render.formats import NOTHING, interval
+
+from benchmarks.matrix_figure import Matrix, Speedup
 from prl.launcher import BenchmarkError
 from prl.statistics import Estimate
 

@@ -19,6 +19,7 @@ from pathlib import Path
 from plots.render.blocks import Row, Table
 from plots.render.formats import interval, number, size
 from plots.render.terminal import render_table
+
 from prl.measuring.estimates import speedup
 from prl.measuring.series import in_turns
 

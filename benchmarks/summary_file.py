@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Any
 
 from benchmarks.repetitions import fastest
-from prl.study.running.freshness import write_json
 from prl.own_files import is_own
+from prl.study.running.freshness import write_json
 
 SUMMARY = "summary.json"
 

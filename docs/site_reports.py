@@ -10,9 +10,10 @@ import re
 from pathlib import Path
 from typing import Any
 
+from experiments.freeze import REFERENCE
+
 from benchmarks.regress import history, history_figure
 from docs.site_links import broken_links
-from experiments.freeze import REFERENCE
 from prl.report.command import ROOT, write_report
 
 

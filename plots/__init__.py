@@ -1,3 +1,1 @@
-"""Records in; tables, verdicts, figures and the report out."""
-
-import experiments  # noqa: F401  (finds the package `prl`)
+"""The figures and further quantities of the suite's studies, and the templates of all pages."""

@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-from prl.study.documents import load_documents
-from prl.study.kinds import BYTES, MILLISECONDS, TIME_SHARE, measures
-from prl.study.planning.table import Values
 from prl.report.records import Record
-from plots.render.formats import percent
-from plots.hosts import link as hosts
-from plots.verdicts.rules import Rules
+from prl.study.kinds import BYTES, MILLISECONDS, TIME_SHARE, measures
+
+from .hosts import link as hosts
 
 
 def communication_seconds(record: Record) -> float:
@@ -32,7 +29,3 @@ def experience_bytes(record: Record) -> float:
     """A round's trajectories, or under central inference its observations and actions."""
     kinds = record["communication"].keys() - {"weights", "gradients"}
     return float(sum(record["communication"][kind]["bytes"] for kind in kinds) / record["counts"]["rounds"])
-
-
-def document_share(rules: Rules, row: Values) -> str:
-    return percent(load_documents().tables["D4.communication"]["total_share"], 3)

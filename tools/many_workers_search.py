@@ -14,12 +14,12 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from prl.study.quantities import QUANTITIES
+from prl.statistics import bootstrap, interquartile_mean
 from prl.study.machine.build import Build, describe_build
 from prl.study.planning.study import StudyCell, built_in_studies
+from prl.study.quantities import QUANTITIES
 from prl.study.running.expected_digests import record_of_run
 from prl.study.running.freshness import record_name, write_whole
-from prl.statistics import bootstrap, interquartile_mean
 
 SEEDS = range(4001, 4009)
 RATES = (0.00002, 0.00005, 0.00012, 0.0003, 0.0008, 0.002, 0.005, 0.012, 0.03, 0.08, 0.2)

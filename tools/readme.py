@@ -11,10 +11,6 @@ import re
 import sys
 from pathlib import Path
 
-from experiments import freeze
-from prl.study.planning.quick import ALGORITHMS_STUDY, SEEDS_STUDY
-from prl.study.running.freshness import read_json, write_whole
-from prl.report.estimates.declared import built_in_studies
 from plots.pages import front_page, manual, quick
 from plots.pages.headline import answered_tables
 from plots.pages.parts import with_parts
@@ -23,12 +19,17 @@ from plots.pages.standard import whole_runs
 from plots.pages.summary_figures import figures_of_parts, figures_of_run
 from plots.render.blocks import Block, Paragraph
 from plots.render.markdown import render_markdown
-from plots import own_function
 from plots.verdicts.amendments import Amendments, amendments_of
 from plots.verdicts.material import Material
 from plots.verdicts.material import gather as gather
+from prl.report.estimates.declared import built_in_studies
+
+from experiments import freeze
+from plots import own_function
 from prl.advice import answer
 from prl.modes import names_table
+from prl.study.planning.quick import ALGORITHMS_STUDY, SEEDS_STUDY
+from prl.study.running.freshness import read_json, write_whole
 
 ROOT = Path(__file__).resolve().parent.parent
 README = ROOT / "README.md"

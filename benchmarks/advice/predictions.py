@@ -18,7 +18,6 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from experiments.hosts.link import parse_bandwidth
-from prl.study.machine.core_order import cpus_of_separate_cores
 from prl.advice import workload as workloads
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.model import Machine, speedup
@@ -29,6 +28,7 @@ from prl.measuring import estimates
 from prl.measuring.series import in_turns
 from prl.modes import ALL_REDUCE, PIPELINED
 from prl.records import Record
+from prl.study.machine.core_order import cpus_of_separate_cores
 
 _PAIRS = 7
 _TWO, _BLOCKING, _HOSTS = "one core predicting two", "blocking workers", "two hosts"

@@ -14,7 +14,6 @@ from pathlib import Path
 
 from benchmarks.advice.rule_of_thumb import rule_of_thumb
 from benchmarks.regress.revisions import tree_commit
-from prl.study.machine.build import describe_build
 from prl.advice.candidates import Batches, Candidate
 from prl.advice.findings import Question, advise
 from prl.advice.learning import Curve, Trainer
@@ -24,6 +23,7 @@ from prl.advice.workload import Workload
 from prl.measuring.series import in_turns
 from prl.modes import Mode
 from prl.records import Record
+from prl.study.machine.build import describe_build
 
 OUTSIDE = "--env py:benchmarks.advice.environments"
 # Each target is one that the rule of thumb holds with seed 1.

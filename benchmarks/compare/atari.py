@@ -7,6 +7,8 @@ import sys
 from collections.abc import Sequence
 from dataclasses import replace
 
+from plots.render.formats import size
+
 from benchmarks.compare.cores import on_cores
 from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant, training_entrant
 from benchmarks.compare.lines import Line, fastest, speed_line
@@ -14,7 +16,6 @@ from benchmarks.compare.ppo import rate
 from benchmarks.compare.simulators import stepping_entrant, stepping_rate
 from benchmarks.targets.rows import OUTPUT
 from benchmarks.targets.setting import Setting
-from plots.render.formats import size
 from prl.measuring.estimates import speedup
 
 TITLE = "Pong, 8 environments: steps/s of stepping alone and of PPO with preset atari, and PPO's peak memory"

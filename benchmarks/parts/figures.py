@@ -6,12 +6,12 @@ from collections.abc import Mapping
 
 from matplotlib.axes import Axes
 from matplotlib.ticker import EngFormatter, PercentFormatter
+from plots.render.blocks import Figure
 
 from benchmarks.parts.rows import PEAK, PRODUCTS
 from benchmarks.parts.samples import Samples
 from prl.report.figures.canvas import open_canvas, plain_ticks
 from prl.report.figures.drawing import BLACK, GREY, MODE_COLOURS, SAND, SLATE
-from plots.render.blocks import Figure
 from prl.statistics import Estimate
 
 # Each mode's estimates, by their place on the horizontal axis.

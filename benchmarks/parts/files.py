@@ -9,6 +9,10 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from plots.render.blocks import Figure
+from plots.render.markdown import FIGURE_FOLDER, render_markdown
+from plots.render.terminal import blocks_for_terminal
+
 from benchmarks.limits.document import FILE as LIMITS_FILE
 from benchmarks.limits.document import machine_of
 from benchmarks.limits.shares import Shares
@@ -18,12 +22,9 @@ from benchmarks.parts.samples import Samples
 from benchmarks.programs import Benchmark, rows_of_programs
 from benchmarks.summary_file import write_summary
 from benchmarks.table import short_name, was_not_run
-from prl.study.running.freshness import write_json, write_whole
-from plots.render.blocks import Figure
-from plots.render.markdown import FIGURE_FOLDER, render_markdown
-from plots.render.terminal import blocks_for_terminal
 from prl.machine_load import LoadWatch
 from prl.redaction import redacted
+from prl.study.running.freshness import write_json, write_whole
 
 SAMPLES = "parts.json"
 PAGE = "benchmark-results.md"

@@ -7,11 +7,12 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import pairwise, product
 from typing import TypeVar
 
+from plots.render.blocks import Block, Heading, Paragraph, Row, Table, figures_table
+from plots.render.formats import NOTHING, hundredths_with_interval, number, percent, rate_text
+
 from benchmarks.parts import figures, rows
 from benchmarks.parts.samples import Samples
 from benchmarks.parts.trainings import TRAININGS
-from plots.render.blocks import Block, Heading, Paragraph, Row, Table, figures_table
-from plots.render.formats import NOTHING, hundredths_with_interval, number, percent, rate_text
 from prl.statistics import Estimate
 
 Key = TypeVar("Key")

@@ -18,6 +18,8 @@ import time
 from collections.abc import Mapping, Sequence
 from statistics import fmean, median
 
+from plots.render.formats import SECONDS
+
 from benchmarks.programs import Benchmark, run_launch
 from benchmarks.regress.footprint import START_UP
 from benchmarks.regress.interleaving import Sides, Turns, sides_in_turn
@@ -25,7 +27,6 @@ from benchmarks.regress.pairing import Repetitions, SideFailedError, measured_re
 from benchmarks.regress.verdicts import FAILED, Finding
 from benchmarks.regress.waiting import WaitingWatch
 from benchmarks.repetitions import REPETITIONS
-from plots.render.formats import SECONDS
 from prl.launcher import BenchmarkError
 
 _TIMED_BY_THE_WALL = re.compile(r"/(real_time|manual_time)(/|$)")

@@ -11,8 +11,9 @@ import resource
 from contextlib import suppress
 from pathlib import Path
 
-from benchmarks.regress.pairing import Repetitions
 from plots.render.formats import SECONDS
+
+from benchmarks.regress.pairing import Repetitions
 from prl.launcher import Child
 
 # benchmarks/micro/support/isolated_rounds.cpp starts two processes. Each is awaited, and each ends.

@@ -31,9 +31,9 @@ from stable_baselines3.common.env_util import make_vec_env
 from stable_baselines3.common.vec_env import VecNormalize
 
 from benchmarks.typed import environments
-from prl.study.machine.build import describe_build
 from prl.measuring.estimates import typical
 from prl.measuring.series import in_turns
+from prl.study.machine.build import describe_build
 
 SEEDS = range(11, 16)
 PRL = Path(__file__).resolve().parents[2] / "build" / "prl"

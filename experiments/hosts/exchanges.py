@@ -23,8 +23,8 @@ from typing import Any
 
 from prl.study.machine.build import Build, BuildError, describe_build
 from prl.study.running.freshness import SCHEMA_VERSION, write_json
-from experiments.hosts import isolation, run
-from experiments.hosts.link import Link, measure, parse_bandwidth, parse_delay, two_hosts
+from . import isolation, run
+from .link import Link, measure, parse_bandwidth, parse_delay, two_hosts
 from prl.launcher import one_host_environment
 from prl.mpi_launcher import launcher_of
 

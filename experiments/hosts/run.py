@@ -23,8 +23,8 @@ from pathlib import Path
 
 from prl.study.machine.build import Build, BuildError
 from prl.study.running.freshness import write_json
-from experiments.hosts import isolation
-from experiments.hosts.link import NETWORK, HostB, Link, LinkError, measure, parse_bandwidth, parse_delay, sent_bytes, two_hosts
+from . import isolation
+from .link import NETWORK, HostB, Link, LinkError, measure, parse_bandwidth, parse_delay, sent_bytes, two_hosts
 from prl.launcher import one_host_environment
 from prl.mpi_launcher import OpenMpi, missing_open_mpi
 

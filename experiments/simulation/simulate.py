@@ -23,7 +23,7 @@ from typing import Any
 
 from prl.study.machine.build import Build, describe_build
 from prl.study.running.freshness import SCHEMA_VERSION, write_json
-from experiments.simulation.traffic import FORMS, Traffic, traffic_of
+from .traffic import FORMS, Traffic, traffic_of
 
 MODULE = "experiments.simulation.simulate"
 ROOT = Path(__file__).resolve().parents[2]

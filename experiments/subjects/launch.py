@@ -13,8 +13,8 @@ from importlib.metadata import version
 from pathlib import Path
 from typing import Any
 
-from prl.study.running.freshness import write_json
 from prl.launcher import stop_by_signals
+from prl.study.running.freshness import write_json
 
 Document = dict[str, Any]
 Work = Callable[[], Document]

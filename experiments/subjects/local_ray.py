@@ -17,7 +17,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from unittest import mock
 
-from experiments.hosts.isolation import loopback_prefix, remedy
+from ..hosts.isolation import loopback_prefix, remedy
 
 _MARK = "PRL_RAY_CONFINED"
 # Ray reads these variables when it is imported.

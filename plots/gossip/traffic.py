@@ -7,11 +7,9 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from prl.study.kinds import DEVIATION, measures
-from prl.study.planning.table import Values
+from prl.records import held_from
 from prl.report.records import Record
-from plots.render.formats import size
-from plots.verdicts.rules import Rules, steps_to
+from prl.study.kinds import DEVIATION, measures
 
 BYTES_OF_A_PARAMETER = 4
 # Of messages: where every worker has a copy of its own.
@@ -56,25 +54,8 @@ class Traffic:
 
     def bytes_to(self, threshold: float, in_a_row: int = 1) -> float:
         """Until `in_a_row` evaluations reach it; infinity if they never do."""
-        steps = steps_to(self.record, threshold, in_a_row)
+        steps = held_from(self.record, threshold, in_a_row, "steps")
         return self.at(steps) if math.isfinite(steps) else math.inf
-
-
-def _traffic(rules: Rules, row: Values) -> list[Traffic]:
-    return [Traffic(record, row["messages"]) for record in rules.seeds(row["cell"])]
-
-
-def bytes_to_target(rules: Rules, row: Values) -> str:
-    sent = np.median([run.bytes_to(row["threshold_return"], rules.method.in_a_row) for run in _traffic(rules, row)])
-    return size(float(sent)) if math.isfinite(sent) else f"> {bytes_in_all(rules, row)}"
-
-
-def bytes_in_all(rules: Rules, row: Values) -> str:
-    return size(float(np.mean([run.total for run in _traffic(rules, row)])))
-
-
-def bytes_of_busiest(rules: Rules, row: Values) -> str:
-    return size(float(np.mean([run.busiest for run in _traffic(rules, row)])))
 
 
 def includes_normaliser(record: Record) -> bool:

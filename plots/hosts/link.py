@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from dataclasses import dataclass
-
+from prl.report.records import Record
 from prl.study.kinds import SECONDS, TIME_RATIO, TIME_SHARE, QuantityKind, measures
-from prl.report.records import Record, RecordSet
-from plots.verdicts.rules import Rules, steps_per_second
-from plots.verdicts import Verdict
-from prl.statistics import Estimate
+from prl.study.quantities import QUANTITIES
 
+steps_per_second = QUANTITIES["steps_per_second"]
 _CENTRAL, _SPLIT = ("weights", "trajectories"), ("gradients", "control")
 
 
@@ -59,29 +55,3 @@ def measured_over_model(record: Record) -> float:
 @measures(TIME_SHARE)
 def share_of_round(record: Record) -> float:
     return communication_seconds(record) * exchanges(record) / sum(entry["total"] for entry in record["seconds"]["rounds"])
-
-
-@dataclass(frozen=True)
-class Crossing:
-    """A form of communication over a link, by launches."""
-
-    rules: Rules
-    cell: str
-    why: Verdict | None
-
-    def of(self, quantity: Callable[[Record], float]) -> Estimate:
-        return self.rules.estimate(self.cell, quantity)
-
-    @property
-    def speed(self) -> Estimate:
-        return self.of(steps_per_second)
-
-
-def crossing_of(records: RecordSet, form: str, link: str) -> Crossing | None:
-    """None if the study has no such cell."""
-    cells: dict[str, object] = {**records.plan["cells"], **records.runs}
-    name = next((name for name in cells if name in (f"hosts.one-{form}-{link}", f"hosts.links-{form}-{link}")), None)
-    if name is None:
-        return None
-    rules, cell = Rules(records, family="hosts"), name.removeprefix("hosts.")
-    return Crossing(rules, cell, rules.why_not([cell]))

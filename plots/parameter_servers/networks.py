@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from prl.study.kinds import BYTES, LAG, TIME_SHARE, measures
 from prl.report.records import Record
+from prl.study.kinds import BYTES, LAG, TIME_SHARE, measures
 
 
 def segments(record: Record) -> int:

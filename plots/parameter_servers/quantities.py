@@ -7,10 +7,11 @@ import math
 import numpy as np
 from numpy.typing import NDArray
 
+from prl.report.records import Record
 from prl.study.kinds import COUNT, DEVIATION, SECONDS_TO_TARGET, STEPS, QuantityKind, measures
 from prl.study.quantities import evaluation_returns
-from plots.verdicts.controls import per_worker
-from prl.report.records import Record
+
+from ..common import per_worker
 
 _FIT_FROM = 1 / 20  # of the run's updates
 _FIT_POINTS = 20

@@ -5,10 +5,11 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from prl.study.kinds import RETURN, SECONDS, TIME_RATIO, TIME_SHARE, measures
 from prl.report.records import Record
-from plots.hosts import link as hosts
-from plots.ppo.timing import ALL_PURPOSES, POLICY_PURPOSES, per_round, rate, round_seconds, share
+from prl.study.kinds import RETURN, SECONDS, TIME_RATIO, TIME_SHARE, measures
+
+from ..hosts import link as hosts
+from .timing import ALL_PURPOSES, POLICY_PURPOSES, per_round, rate, round_seconds, share
 
 
 @measures(SECONDS)

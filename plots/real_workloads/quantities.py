@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from functools import partial
 
+from prl.report.records import Record
 from prl.study.kinds import MICROSECONDS, MILLISECONDS, TIME_RATIO, measures
 from prl.study.quantities import last_training_return as last_training_return
-from prl.report.records import Record
-from plots.reinforce.runs import step_cost_seconds
+
+from ..reinforce.runs import step_cost_seconds
 
 
 def round_milliseconds(phase: str, record: Record) -> float:

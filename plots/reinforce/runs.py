@@ -7,23 +7,17 @@ With e an epoch, s_e its seconds, n_e its steps and w_e the steps of its busiest
   total = sum of a_e  +  k T sum of w_e                 over all epochs
 
 k is 1 where a step costs exactly T, and more by what waking up adds. The held-out epoch paid as well and is no part of k:
-a_e + k T w_e predicts its seconds.
-"""
+a_e + k T w_e predicts its seconds."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
-from prl.study.definitions import Experiment
+from prl.report.records import Record
 from prl.study.kinds import RETURN, SECONDS, measures
-from prl.report.records import Record, RecordSet
-from plots.verdicts.rules import Family
-from prl.statistics import Estimate, bootstrap, mean
 
 _UNITS = {"ms": 1e-3, "us": 1e-6, "s": 1.0}
 
@@ -95,76 +89,3 @@ def break_even_seconds(pool: Record, serial: Record) -> float:
 @measures(RETURN)
 def epoch_return(record: Record, index: int = -1) -> float:
     return training_returns(record)[index]
-
-
-def time_limit(cell: str) -> int:
-    return 200 if "capped" in cell else 500
-
-
-class Reinforce(Family):
-    """The cells of REINFORCE in a set of records; names without 'reinforce.'."""
-
-    ratio = Family.paired
-
-    def __init__(self, records: RecordSet):
-        super().__init__(records, "reinforce")
-
-    @property
-    def calibration(self) -> dict[str, Any]:
-        return dict(self.records.plan.get("reinforce", {}))
-
-    @property
-    def planned_epochs(self) -> int:
-        """0 in records of profiles that knew no such runs."""
-        return int(self.records.plan.get("profile", {}).get("reinforce", {}).get("epochs", 0))
-
-    @property
-    def cost_seconds(self) -> float:
-        return float(self.calibration["step_cost_seconds"])
-
-    def curve(self, table: Experiment) -> tuple[str, int]:
-        """The cell with the shortest episodes, and its time limit. Earlier releases had only that of 500."""
-        cell = table.parameters["capped_curve" if self.exists(table.parameters["capped_curve"]) else "curve"]
-        return cell, time_limit(cell)
-
-    def epochs(self, cell: str) -> int:
-        return min(len(record["curve"]) for record in self.runs(cell).values())
-
-    def estimate(self, cell: str, quantity: Callable[[Record], float]) -> Estimate:
-        """Mean over launches or seeds. The cell must have some."""
-        return bootstrap([self.values(cell, quantity)], mean)
-
-
-@dataclass(frozen=True)
-class Trainings:
-    """The timing rows of one regime: seconds of the whole training, composed where the steps cost."""
-
-    reinforce: Reinforce
-    regime: str
-    held_out: int  # epoch, from 1
-
-    def cell(self, row: str) -> str:
-        return f"{self.regime}-{row}"
-
-    def seconds(self, record: Record) -> float:
-        return training_seconds(record) if self.regime == "as_is" else compose(record, self.held_out).seconds
-
-    def held_out_error(self, row: str) -> float:
-        """The median over launches, as a part of the epoch's seconds; 0 where nothing is composed."""
-        if self.regime == "as_is":
-            return 0.0
-        runs = self.reinforce.runs(self.cell(row)).values()
-        errors = [abs(compose(record, self.held_out).predicted - 1) for record in runs]
-        return float(np.median(errors)) if errors else 0.0
-
-    def total(self, row: str) -> Estimate:
-        """The row must have runs."""
-        total = self.reinforce.estimates.of("reinforce.training_seconds", self.cell(row))
-        assert total is not None
-        return total
-
-    def speedup(self, row: str, over: str) -> Estimate | None:
-        if row == over and (runs := self.reinforce.runs(self.cell(row))):
-            return Estimate(1.0, 1.0, 1.0, len(runs))
-        comparison = "reinforce.speedup" if over.startswith("serial") else "reinforce.gradients_speedup"
-        return self.reinforce.estimates.of(comparison, self.cell(row), self.cell(over))

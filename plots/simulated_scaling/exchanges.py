@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from prl.study.kinds import TIME_RATIO, measures
 from prl.report.records import Record
+from prl.study.kinds import TIME_RATIO, measures
 
 
 def entry_of(record: Record, form: str, workers: int) -> Record:
@@ -21,21 +21,8 @@ def typical_seconds(seconds: Sequence[float]) -> float:
     return float(np.median([np.mean(pair) for pair in pairs]))
 
 
-def measured_seconds(runs: Sequence[Record], form: str, workers: int) -> list[float]:
-    """Of an exchange, by launch."""
-    return [typical_seconds(entry_of(run, form, workers)["seconds"]) for run in runs]
-
-
 @measures(TIME_RATIO)
 def encoded_over_plain(record: Record, codec: str, workers: int) -> float:
     """The time of an exchange with the codec, divided by that of the direct all-reduce in the same launch."""
     encoded = typical_seconds(entry_of(record, codec, workers)["seconds"])
     return encoded / typical_seconds(entry_of(record, "direct", workers)["seconds"])
-
-
-def crowded(runs: Sequence[Record], form: str, workers: int, cores: int) -> bool:
-    """Whether more ranks than cores took the cores from each other. Ranks that wait for a link leave them idle: then it is
-    the link that is measured, however many they are."""
-    busy = float(np.mean([entry_of(run, form, workers)["busy_cores"] for run in runs]))
-    over_link = all(run["link"] is not None for run in runs)
-    return workers > cores and (busy > cores / 2 or not over_link)

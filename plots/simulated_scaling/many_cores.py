@@ -5,15 +5,14 @@
 The bound holds only for threads and processes with prl's own environments and networks, because `cpu_seconds` omits
 Python's time and steps that sleep.
 
-A thread cannot finish in less than its own CPU time, however many cores the others have.
-"""
+A thread cannot finish in less than its own CPU time, however many cores the others have."""
 
 from __future__ import annotations
 
 import math
 
-from prl.study.kinds import TIME_RATIO, measures
 from prl.report.records import Record
+from prl.study.kinds import TIME_RATIO, measures
 
 
 def _busiest_seconds_of_a_step(record: Record) -> float:

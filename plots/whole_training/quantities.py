@@ -4,17 +4,9 @@ from __future__ import annotations
 
 import math
 
-from prl.study.kinds import (
-    SECONDS,
-    SECONDS_TO_TARGET,
-    STEPS,
-    STEPS_TO_TARGET,
-    TIME_SHARE,
-    WHOLE_RUN_SPEED,
-    measures,
-)
-from prl.report.records import Record
 from prl.records import held_from
+from prl.report.records import Record
+from prl.study.kinds import SECONDS, SECONDS_TO_TARGET, STEPS, STEPS_TO_TARGET, TIME_SHARE, WHOLE_RUN_SPEED, measures
 
 # The evaluations in a row after which --stop-at-return ends a run.
 _IN_A_ROW = 5

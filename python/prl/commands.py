@@ -17,6 +17,9 @@ _MODULES = {
     "diagnose": "prl.diagnosis.command",
     "plot": "prl.plot",
     "export": "prl.export",
+    "report": "prl.report.command",
+    "reproduce": "prl.study.reproduce",
+    "difference": "prl.report.difference",
 }
 
 

@@ -8,23 +8,23 @@ from dataclasses import replace
 import numpy as np
 import pytest
 from model_study import PAIR, change, study_and_records
+from plots.pages.problem_answer import problem_answer
+from plots.pages.recommendation import recommendation
+from plots.pages.standard.answer import answer
+from plots.pages.standard.groups import groups_of
 from program import ROOT
 from scipy.signal import lfilter
 from scipy.stats import wilcoxon
 
 from benchmarks import modes
-from prl.report.estimates.to_target import ranking_of
-from plots.pages.problem_answer import problem_answer
-from plots.pages.recommendation import recommendation
-from plots.pages.standard.answer import answer
-from plots.pages.standard.groups import groups_of
-from prl.report.records import load_records
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.race import Race
 from prl.measuring.estimates import DEVIATION_OF_TURNS, speedup
 from prl.measuring.ranking import TOO_FEW_PAIRS, provisional_sentences, rank
 from prl.measuring.victory import is_victory
 from prl.modes import ALL_REDUCE
+from prl.report.estimates.to_target import ranking_of
+from prl.report.records import load_records
 
 # The simplest mode comes last, so that no order of rows can name it by chance.
 CANDIDATES = {

@@ -4,6 +4,9 @@ import json
 import math
 
 import pytest
+from plots.render.blocks import Figure, Table
+from plots.render.formats import NOTHING
+from plots.render.markdown import render_markdown
 from program import PRL, ROOT
 
 from benchmarks import run_all
@@ -14,11 +17,8 @@ from benchmarks.parts import files, measuring, page, rows, trainings
 from benchmarks.parts.samples import Samples
 from benchmarks.programs import rows_of_programs
 from benchmarks.table import short_name
-from prl.report.records.archive import unpacked
-from plots.render.blocks import Figure, Table
-from plots.render.formats import NOTHING
-from plots.render.markdown import render_markdown
 from prl.launcher import OUTPUT, run_for_document
+from prl.report.records.archive import unpacked
 from prl.statistics import Estimate
 
 CONTEXT = {"commit": "abc", "cpu": "a CPU", "usable_cores": "2"}

@@ -3,12 +3,12 @@
 from pathlib import Path
 
 import pytest
+from plots.pages import manual
 from program import PRL, read_json, run
 
 from benchmarks.targets import barrier_limit, evaluated_runs
 from benchmarks.targets.setting import Setting
 from prl.study.running.freshness import write_json
-from plots.pages import manual
 
 SETTING = Setting(PRL, PRL.parent / "benchmarks", Path("python"), True, 2)
 

@@ -8,15 +8,15 @@ import sys
 
 import pytest
 from matplotlib.figure import Figure
-from program import PRL, ROOT
-
-from prl.study.running.archive_file import write_archive
-from prl.report.figures.drawing import figure_options, style, svg_bytes
 from plots.render.blocks import Row, Table
 from plots.render.files import write_files
-from prl.report.render.latex import render_latex
+from program import PRL, ROOT
+
 from prl.output_file import write_output
 from prl.own_files import ForeignFileError, is_own
+from prl.report.figures.drawing import figure_options, style, svg_bytes
+from prl.report.render.latex import render_latex
+from prl.study.running.archive_file import write_archive
 
 RELEASE = ROOT / "tests/stored/90f9ecc5"
 BENCH = (

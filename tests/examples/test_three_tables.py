@@ -6,15 +6,15 @@ import sys
 from statistics import median
 
 import pytest
+from experiments.freeze import REFERENCE
+from plots.ppo.deliveries import has_deliveries
 from program import PRL, ROOT
 
-from prl.study.documents import load_documents
-from experiments.freeze import REFERENCE
+from plots.ppo.timing import Timing
 from prl.report.estimates.estimates import Estimates
 from prl.report.records import load_records
 from prl.report.records.archive import unpacked
-from plots.ppo.deliveries import has_deliveries
-from plots.ppo.timing import Timing
+from prl.study.documents import load_documents
 
 SCRIPT = ROOT / "examples/three_tables.py"
 specification = importlib.util.spec_from_file_location("three_tables", SCRIPT)

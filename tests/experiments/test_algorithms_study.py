@@ -11,15 +11,15 @@ import pytest
 import synthetic
 from program import PRL, ROOT
 
+from prl.modes import TABULAR
+from prl.report.records import load_records
 from prl.study import reproduce
 from prl.study.costs.calibration import StepCosts
-from prl.study.quantities import QUANTITIES
 from prl.study.machine.build import Build, describe_build
 from prl.study.planning.profile import load_profile
 from prl.study.planning.study import EARLIER_FOLDER, load_studies, studies_of_plan, study_named
+from prl.study.quantities import QUANTITIES
 from prl.study.running import expected_digests
-from prl.report.records import load_records
-from prl.modes import TABULAR
 
 STUDY = study_named("algorithms")
 TRAININGS = STUDY.experiment("algorithms.trainings").parameters["trainings"]

@@ -8,12 +8,12 @@ import pytest
 from test_command_logs import ITERATIONS, TABLE, assert_right, figures, lines, returns
 from test_command_reports import LAUNCH, write_events
 
+from prl.records import has_unit
 from prl.study.command.printed import PrintedTables, add_matches
 from prl.study.command.progress_files import ProgressFiles
 from prl.study.command.reports import Reports, read_events
 from prl.study.command.run import _anchored
 from prl.study.command.sources import best_source
-from prl.records import has_unit
 
 PLAIN = "step,return\n", lambda index: f"{index}000,{index}.5\n"
 LOWER = "step,return\n", lambda index: f"{index}000,{-index}\n"

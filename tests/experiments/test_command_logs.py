@@ -6,6 +6,8 @@ import re
 import pytest
 from test_command_reports import LAUNCH, write_events
 
+from prl.records import has_unit, return_key
+from prl.report.estimates.target_window import window_of
 from prl.study.command.printed import PrintedTables, add_matches
 from prl.study.command.process import Launch
 from prl.study.command.progress import figures_of
@@ -13,8 +15,6 @@ from prl.study.command.progress_files import ProgressFiles
 from prl.study.command.reports import Reports, read_events
 from prl.study.command.run import _traceback
 from prl.study.command.sources import best_source, settle_unit
-from prl.report.estimates.target_window import window_of
-from prl.records import has_unit, return_key
 
 ITERATIONS = range(1, 11)
 TABLE = """----------------------------

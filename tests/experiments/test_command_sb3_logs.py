@@ -9,12 +9,12 @@ import pytest
 from test_command_logs import figures
 from test_command_reports import LAUNCH
 
+from prl.records import has_unit
+from prl.report.estimates.target_window import is_hidden_by_rounding, window_of
 from prl.study.command.printed import PrintedTables
 from prl.study.command.progress_files import ProgressFiles
 from prl.study.command.reports import Reports
 from prl.study.command.sources import best_source
-from prl.report.estimates.target_window import is_hidden_by_rounding, window_of
-from prl.records import has_unit
 
 pytest.importorskip("stable_baselines3")
 

@@ -6,11 +6,11 @@ from itertools import pairwise
 import pytest
 from program import PRL
 
-from prl.study import reproduce
-from prl.study.quantities import QUANTITIES
-from prl.study.planning.study import load_study
-from prl.report.records import RecordSet
 from prl.report.command import write_report
+from prl.report.records import RecordSet
+from prl.study import reproduce
+from prl.study.planning.study import load_study
+from prl.study.quantities import QUANTITIES
 
 STUDY = """
 [groups.pole]

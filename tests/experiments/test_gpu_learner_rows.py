@@ -7,9 +7,9 @@ import pytest
 from program import PRL
 from stand_in import STAND_IN
 
+from plots import report
 from prl.study import reproduce
 from prl.study.machine.build import describe_build
-from plots import report
 
 STUDY = """
 [groups.modes]

@@ -14,19 +14,19 @@ from matplotlib.figure import Figure
 from program import PRL, ROOT
 
 import prl
+from plots import report
+from prl.report.records import load_records
 from prl.study import command_line, reproduce
 from prl.study.costs.calibration import StepCosts
-from prl.study.quantities import QUANTITIES
 from prl.study.machine import software
 from prl.study.machine.build import Build, describe_build
 from prl.study.planning.profile import load_profile
 from prl.study.planning.runner_check import ask_runner
 from prl.study.planning.study import study_named
+from prl.study.quantities import QUANTITIES
 from prl.study.running import expected_digests
 from prl.study.running.execution import Execution
 from prl.study.running.freshness import read_json
-from plots import report
-from prl.report.records import load_records
 
 STUDY = study_named("stopwatch")
 STORED = ROOT / "results/reference/stopwatch/records"

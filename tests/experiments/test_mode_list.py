@@ -8,12 +8,12 @@ import pytest
 import synthetic
 
 from benchmarks import modes as make_modes
+from prl.advice import candidates as advice
+from prl.modes import MODES, Form
 from prl.study.machine.build import Build
 from prl.study.planning import study
 from prl.study.problem import modes as problem_modes
 from prl.study.problem.study_text import options_of
-from prl.advice import candidates as advice
-from prl.modes import MODES, Form
 
 NEW = replace(MODES[0], name="stealing", form=Form("stealing", "--grain 1", "threads steal environments"))
 

@@ -10,12 +10,12 @@ from pathlib import Path
 import pytest
 from program import PRL, ROOT
 
+from prl.report.command import write_report
 from prl.study import reproduce
 from prl.study.command.cell import PROGRAM
 from prl.study.planning.runs import Run
 from prl.study.planning.study import load_study
 from prl.study.running.import_path import import_settings
-from prl.report.command import write_report
 
 TRAINER = """
 import json, os, sys

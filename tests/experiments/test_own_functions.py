@@ -6,8 +6,8 @@ import sys
 import pytest
 from program import read_json, run
 
-from prl.study.planning.study import load_study
 from plots import report
+from prl.study.planning.study import load_study
 
 FUNCTIONS = """
 def steps(record, unit=1):

@@ -7,9 +7,6 @@ import shutil
 import pytest
 from program import PRL, ROOT
 
-from prl.study import reproduce
-from prl.study.planning.study import study_named
-from prl.study.running import packing
 from plots import report
 from prl.advice import answer, checks
 from prl.advice.candidates import SERIAL, Candidate, candidates
@@ -18,6 +15,9 @@ from prl.advice.problem import Budget, Problem
 from prl.advice.race import Race
 from prl.advice.workload import Workload
 from prl.errors import Error
+from prl.study import reproduce
+from prl.study.planning.study import study_named
+from prl.study.running import packing
 
 STUDY = """
 [options]

@@ -10,6 +10,10 @@ import pytest
 from program import PRL
 from scripted_clock import ScriptedClock
 
+from prl.advice.candidates import candidates
+from prl.advice.problem import Budget
+from prl.advice.workload import Workload
+from prl.options import typed
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import describe_build
 from prl.study.planning.study import load_study
@@ -19,10 +23,6 @@ from prl.study.problem.probe import Probe
 from prl.study.problem.study_text import Group, options_of, study_text
 from prl.study.reproduce import Costs, describe_plan, load_task, parse_arguments
 from prl.study.running.progress import Progress
-from prl.advice.candidates import candidates
-from prl.advice.problem import Budget
-from prl.advice.workload import Workload
-from prl.options import typed
 
 CONFIGURATION = {"algorithm": "ppo", "environments": 16, "steps_per_round": 2048, "hyperparameters": {"minibatch": 64}}
 CONFIGURATION["preset"] = "d4"

@@ -11,6 +11,7 @@ import synthetic
 from program import PRL
 from small_task import FinishedChild, small_task
 
+from plots import report
 from prl.study import reproduce
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build
@@ -18,7 +19,6 @@ from prl.study.machine.hosts import Host
 from prl.study.planning.profile import load_profile
 from prl.study.planning.study import check_distinct, load_study, stored_tables, study_named
 from prl.study.running import execution
-from plots import report
 
 STUDY = """
 [groups.speed]

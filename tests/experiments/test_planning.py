@@ -8,6 +8,7 @@ import pytest
 import synthetic
 from small_task import FEW_CELLS, FinishedChild, small_task
 
+from prl.report.records import load_records
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build
 from prl.study.planning.estimate import slowness, wall_seconds
@@ -15,7 +16,6 @@ from prl.study.planning.profile import load_profile
 from prl.study.planning.study import FOLDER, load_study, study_named
 from prl.study.planning.task import Costs
 from prl.study.reproduce import execute
-from prl.report.records import load_records
 
 
 def stages(study, cpus=2, cores=2):

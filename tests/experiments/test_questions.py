@@ -9,9 +9,9 @@ import pytest
 from program import ROOT
 from small_task import FinishedChild, small_task
 
+from prl.report.records import load_records
 from prl.study.planning.study import load_studies, load_study, study_named
 from prl.study.reproduce import execute
-from prl.report.records import load_records
 
 STUDY = """
 title = "asked"

@@ -5,12 +5,12 @@ import math
 from dataclasses import replace
 
 import pytest
-from stand_in import STAND_IN
-
-from prl.study import reproduce
 from plots.pages import stopwatch
 from plots.pages.standard import whole_runs
+from stand_in import STAND_IN
+
 from prl.report.records import load_records
+from prl.study import reproduce
 
 SHORTER = {
     "cheetah": {"envs": "2", "steps-per-round": "32", "minibatch": "32", "evaluate-every": "1", "hidden": "8"},

@@ -14,12 +14,17 @@ from types import SimpleNamespace
 
 import pytest
 import synthetic
+from experiments.freeze import amendment_entries
+from plots.pages import grid, quick
+from plots.pages.quick import REFERENCE
 from program import PRL, ROOT
 from traced_intervals import formatted_intervals, untraced
 
-from tools import reference, reproduce
+from prl.modes import value_of
+from prl.report import difference, report
+from prl.report.estimates.measured import Measured
+from prl.report.records.archive import plan_in
 from prl.study.costs.calibration import StepCosts
-from experiments.freeze import amendment_entries
 from prl.study.machine.build import Build, describe_build
 from prl.study.planning.profile import load_profile, profile_names
 from prl.study.planning.quick import QUICK, is_in_curve, is_in_grid, studies_of_profile
@@ -28,12 +33,7 @@ from prl.study.running import expected_digests, packing, stored_steps
 from prl.study.running.digest_check import DigestCheck, check_digests
 from prl.study.running.expected_digests import ExpectedDigests, digest_of_run, serial_runs
 from prl.study.running.freshness import read_json
-from prl.report import difference, report
-from prl.report.estimates.measured import Measured
-from plots.pages import grid, quick
-from plots.pages.quick import REFERENCE
-from prl.report.records.archive import plan_in
-from prl.modes import value_of
+from tools import reference, reproduce
 
 STUDIES = load_studies()
 PROFILE = load_profile(QUICK)

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 from program import PRL, skip_without_open_mpi
 
-from prl.study.machine.build import Build
-from prl.study.machine.hosts import Host, HostsError, check_hosts, command_across, find_hosts, ranks_by_host
 from experiments.subjects.local_ray import short_temporary_folder
 from prl.launcher import Child
+from prl.study.machine.build import Build
+from prl.study.machine.hosts import Host, HostsError, check_hosts, command_across, find_hosts, ranks_by_host
 
 BUILD = Build(Path("/bin/sh"), {}, {"usable_cores": 12, "physical_cores": 6}, ())
 HERE = [Host("localhost", 2)]

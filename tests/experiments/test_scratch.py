@@ -5,9 +5,9 @@ from pathlib import Path
 from patience import HANG_SECONDS
 from program import PRL, skip_without_open_mpi
 
-from prl.study.running.scratch import Scratch
 from prl.launcher import processes_of_session
 from prl.measuring.warm import WarmProgram
+from prl.study.running.scratch import Scratch
 
 TRAINING = "train --env Pendulum-v1 --hidden 8 --envs 2 --steps-per-round 64 --rounds 3 --collect mpi --workers 2"
 

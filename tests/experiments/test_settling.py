@@ -7,10 +7,10 @@ from unittest import mock
 import pytest
 from small_task import FinishedChild, small_task
 
+from prl.report.records import load_records
 from prl.study.planning.study import load_study
 from prl.study.reproduce import execute
 from prl.study.running.settling import BUDGET_SECONDS
-from prl.report.records import load_records
 
 STUDY = """
 title = "close"

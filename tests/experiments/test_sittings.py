@@ -10,10 +10,10 @@ from types import SimpleNamespace
 import pytest
 from small_task import FinishedChild, small_task
 
+from prl import machine_load
 from prl.study import reproduce
 from prl.study.planning.study import load_study
 from prl.study.running import execution
-from prl import machine_load
 
 STUDY = """
 options = { algorithm = "a2c", env = "CartPole-v1", steps = 800 }

@@ -3,9 +3,9 @@
 from pathlib import Path
 
 import pytest
+from prl.report.estimates.declared import declarations
 
 from prl.study.planning.study import load_study, stored_tables
-from prl.report.estimates.declared import declarations
 
 STUDY = "groups.g.cells.serial = {}\n"
 TABLE = '[[table]]\nid = "t"\ntitle = ""\ncell = "g-serial"\ncolumns = [{ heading = "n", shows = "runs" }]\n'

@@ -5,13 +5,13 @@ from dataclasses import replace
 
 import pytest
 import synthetic
+from plots.pages.stale import stale_text
+from plots.verdicts.material import gather
 from small_task import FinishedChild, small_task
 
-from tools import reference
-from prl.study.reproduce import execute
-from plots.pages.stale import stale_text
 from prl.report.records import load_records
-from plots.verdicts.material import gather
+from prl.study.reproduce import execute
+from tools import reference
 
 WAIT = {"wait.serial", "wait.mpi-2"}
 BITS = {"bits.serial", "bits.threads-4"}

@@ -3,10 +3,11 @@
 import json
 import shutil
 
+from plots.pages.quick import REFERENCE
+
+from prl.report.records.archive import unpacked
 from prl.study.running.digest_check import check_digests
 from prl.study.running.freshness import read_json
-from plots.pages.quick import REFERENCE
-from prl.report.records.archive import unpacked
 
 
 def test_records_of_an_earlier_build_count_as_unchecked(tmp_path):

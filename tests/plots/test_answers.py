@@ -3,8 +3,6 @@
 from types import SimpleNamespace
 
 import pytest
-
-from prl.report.estimates.checks import bound_faults
 from plots.pages.answers import decidable_claims, tally_table
 from plots.pages.parts import with_parts
 from plots.render.blocks import Row, Table
@@ -13,6 +11,8 @@ from plots.render.markdown import render_markdown
 from plots.verdicts import Kind, Verdict
 from plots.verdicts.amendments import Amendment
 from plots.verdicts.evidence import Judged
+
+from prl.report.estimates.checks import bound_faults
 from prl.statistics import Estimate
 
 

@@ -2,9 +2,9 @@
 
 import pytest
 
+from prl.report.records import load_records
 from prl.study.planning.study import load_studies
 from prl.study.running.freshness import RecordError
-from prl.report.records import load_records
 
 
 def test_the_reference_opens_whole_under_its_released_path(reference_records):

@@ -5,10 +5,10 @@ from dataclasses import replace
 
 import pytest
 from model_study import study_and_records
-
 from plots.pages import recommendation
 from plots.pages.problem_answer import problem_answer
 from plots.pages.standard.groups import groups_of
+
 from prl.report.records import load_records
 
 STUDY = """

@@ -9,8 +9,8 @@ import pytest
 from program import ROOT
 from traced_intervals import formatted_intervals, untraced
 
-from prl.report.records.archive import unpacked
 from prl.report.command import main
+from prl.report.records.archive import unpacked
 from prl.row_tables import read_with_tables
 
 RELEASED = ROOT / "tests/stored/4d877aed"

@@ -3,15 +3,15 @@
 import math
 
 import pytest
-from program import ROOT
-
-from prl.report.estimates.target_window import window_of
 from plots.pages.standard.commands import recommendation
 from plots.pages.standard.groups import groups_of
 from plots.pages.standard.notes import limits
 from plots.pages.standard.tables import marks
-from prl.report.records import load_records
 from plots.render.blocks import Command
+from program import ROOT
+
+from prl.report.estimates.target_window import window_of
+from prl.report.records import load_records
 
 NO_TARGET = {"steps_unit": "stated", "curve": []}
 

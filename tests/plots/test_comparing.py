@@ -6,17 +6,17 @@ import random
 from dataclasses import asdict
 
 import pytest
+from plots.render.formats import interval
+from plots.verdicts import Kind, all_of, any_of, by_parts, judge_above, judge_below
+from prl.report.records.method import Method
 
-from prl.study.planning.comparison import load_comparisons
 from prl.report.estimates.estimates import Estimates
 from prl.report.estimates.export import declared_estimates, estimates_document
 from prl.report.estimates.fastest import fastest
 from prl.report.estimates.measured import FAILED_CHECK
 from prl.report.estimates.pairing import ratio_in_pairs
 from prl.report.records import RecordSet
-from prl.report.records.method import Method
-from plots.render.formats import interval
-from plots.verdicts import Kind, all_of, any_of, by_parts, judge_above, judge_below
+from prl.study.planning.comparison import load_comparisons
 
 SPEEDUP = {"id": "speedup", "quantity": "steps_per_second", "subjects": "*", "baseline": "serial", "differs": "mode"}
 

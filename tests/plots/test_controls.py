@@ -6,12 +6,12 @@ import math
 from typing import Any
 
 import pytest
-
-from prl.study.planning.study import study_named
-from prl.report.records import RecordSet
 from plots.render.blocks import Table
 from plots.verdicts.controls import GAIN, LOSS, NO_GAIN, control_table
 from plots.verdicts.rules import Rules
+
+from prl.report.records import RecordSet
+from prl.study.planning.study import study_named
 
 ROWS = [{"cell": "meetings-every-8", "label": "rarely"}]
 

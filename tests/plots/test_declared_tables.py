@@ -6,18 +6,18 @@ import re
 import statistics
 
 import pytest
-from program import ROOT
-
-from prl.study.planning.study import load_study
-from prl.report.estimates.export import declared_estimates
-from prl.report.estimates.measured import Measured
-from prl.report.records import RecordSet
 from plots.render.blocks import Row, Table
 from plots.render.data import table_csv
 from plots.render.formats import censored_interval, inline, interval, number, percent, percent_interval
 from plots.render.markdown import render_markdown
 from plots.tables.declared import filled_table
+from program import ROOT
+
+from prl.report.estimates.export import declared_estimates
+from prl.report.estimates.measured import Measured
+from prl.report.records import RecordSet
 from prl.statistics import Estimate
+from prl.study.planning.study import load_study
 
 STUDY = """
 [groups.modes]

@@ -4,11 +4,11 @@ import csv
 from statistics import mean
 
 import pytest
+from plots.pages.standard.groups import groups_of
 from program import ROOT
 
-from plots.pages.standard.groups import groups_of
-from prl.report.records import load_records
 from prl.report.command import write_report
+from prl.report.records import load_records
 
 RETURNS = ROOT / "tests/stored/4d877aed/returns"
 

@@ -1,8 +1,9 @@
 """The list of the runs that failed."""
 
 from plots.pages.run import failure_blocks
-from prl.report.records import RecordSet
 from plots.render.markdown import render_markdown
+
+from prl.report.records import RecordSet
 
 
 def test_the_failed_run_has_its_command_and_skipped_ones_are_not_listed():

@@ -5,20 +5,20 @@ from dataclasses import replace
 
 import pytest
 from matplotlib.text import Text
+from plots.pages.grid import grid_of, grids_figure
+from plots.pages.grid_losses import grid_loss_figure
+from plots.ppo.timing_figures import speedup_figure
+from plots.render.html import render_html
+from plots.render.markdown import render_markdown
 
-from prl.study.documents import load_documents
-from prl.study.planning.study import study_named
+from plots import schedules, three_ways
 from prl.report.figures.curves import Line, Panel, line_through, lines_figure
 from prl.report.figures.drawing import BLUE, MODE_COLOURS
 from prl.report.figures.interval_figure import interval_figure
 from prl.report.figures.stacked_bars import bars_figure
-from plots.pages.grid import grid_of, grids_figure
-from plots.pages.grid_losses import grid_loss_figure
-from plots.render.html import render_html
-from plots.render.markdown import render_markdown
-from plots import schedules, three_ways
-from plots.ppo.timing_figures import speedup_figure
 from prl.statistics import Estimate
+from prl.study.documents import load_documents
+from prl.study.planning.study import study_named
 
 
 @pytest.fixture

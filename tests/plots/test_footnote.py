@@ -1,14 +1,14 @@
 """How tables show a confidence other than 95 %, and a figure that rounds to zero."""
 
 import pytest
-
 from plots.render.blocks import Row, Table
 from plots.render.formats import hundredths_with_interval, percent_interval, with_interval
 from plots.render.html import render_html
-from prl.report.render.latex import render_latex
 from plots.render.markdown import render_markdown
 from plots.render.terminal import render_table
+
 from prl.measuring.estimates import typical
+from prl.report.render.latex import render_latex
 
 RENDERERS = {
     "terminal": render_table,

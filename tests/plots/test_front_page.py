@@ -4,13 +4,13 @@ from dataclasses import replace
 
 import pytest
 from matplotlib.figure import Figure
-from program import ROOT
-
-from plots import report
 from plots.pages import front_page, quick
 from plots.pages.grid import grid_of
 from plots.pages.grid_summary import largest_transfer_sentence
 from plots.pages.standard import stopwatch
+from program import ROOT
+
+from plots import report
 from prl.report.records import load_records
 
 

@@ -5,16 +5,16 @@ import re
 from dataclasses import replace
 
 import pytest
-from program import ROOT
-
 from plots.pages import grid_summary
 from plots.pages.grid import grid_of, unlike_rounds
 from plots.pages.grid_speeds import speed_blocks
 from plots.pages.quick import REFERENCE
 from plots.pages.stopwatch import STOPWATCH, with_stopwatch_link
-from prl.report.records import load_records
 from plots.render.html import render_html
 from plots.render.markdown import render_markdown
+from program import ROOT
+
+from prl.report.records import load_records
 
 
 @pytest.fixture(scope="module")

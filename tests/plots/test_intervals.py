@@ -6,11 +6,11 @@ import numpy as np
 import pytest
 from scipy import stats
 
-from prl.study.planning.comparison import declarations_of
+from prl.measuring.estimates import independent_values
 from prl.report.estimates.checks import OUT_OF_TURN
 from prl.report.estimates.estimates import Estimates
 from prl.report.records import RecordSet
-from prl.measuring.estimates import independent_values
+from prl.study.planning.comparison import declarations_of
 
 SPEEDUP = {"id": "speedup", "quantity": "steps_per_second", "subjects": "fast", "baseline": "serial"}
 

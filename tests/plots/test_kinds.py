@@ -5,20 +5,19 @@ import random
 from dataclasses import asdict, replace
 
 import pytest
-
-from prl.study import kinds
-from prl.study.quantities import QUANTITY_KINDS
-from prl.study.planning.comparison import Declaration
-from prl.study.planning.configuration import named_function
-from prl.report import difference
-from prl.report.estimates.checks import OUT_OF_TURN
-from prl.report.estimates.declared import declarations, declared_tables
-from prl.report.estimates.estimates import Estimates
-from prl.report.estimates.measured import FAILED_CHECK
-from prl.report.records import RecordSet
 from plots.render.formats import with_interval
 from plots.verdicts import not_run
 from plots.verdicts.material import Material, gather
+from prl.report.estimates.declared import declarations, declared_tables
+
+from prl.report import difference
+from prl.report.estimates.checks import OUT_OF_TURN
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.measured import FAILED_CHECK
+from prl.report.records import RecordSet
+from prl.study import kinds
+from prl.study.planning.comparison import Declaration
+from prl.study.quantities import QUANTITY_KINDS
 
 SPEEDUP = Declaration("mine.speedup", "mine", "steps_per_second", ("mine.a",), ("mine.serial",), bound=2)
 RETURN = Declaration("mine.return", "mine", "final_return", ("mine.a",), estimator="mean")

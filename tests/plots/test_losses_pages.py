@@ -10,19 +10,19 @@ from unittest import mock
 
 import pytest
 from model_study import SWEEP, blocks_of, estimates_of, page_of, study_and_records
-from scripted_accounting import SHARES, WORK, accounting, thread
-
-from prl.study.running import packing
-from plots import report
-from prl.report.estimates.export import declared_estimates
-from prl.report.estimates.losses import LOSS_COMPARISONS
 from plots.pages import quick
 from plots.pages.grid_losses import main_loss
 from plots.render.blocks import Answer, Figure, Table
 from plots.render.data import table_csv
 from plots.render.terminal import WIDTH, render_table
+from scripted_accounting import SHARES, WORK, accounting, thread
+
+from plots import report
 from prl.losses import LOSS_NAMES, remedy
+from prl.report.estimates.export import declared_estimates
+from prl.report.estimates.losses import LOSS_COMPARISONS
 from prl.row_tables import read_with_tables
+from prl.study.running import packing
 
 
 def accounted(source=SWEEP, noise=0.0):

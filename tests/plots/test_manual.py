@@ -8,21 +8,21 @@ from pathlib import Path
 
 import pytest
 from history import skip_without_commit
+from plots.pages import manual
+from plots.pages.grid import grid_of
+from plots.pages.mode_limits import mode_limit_tables, speedup_limit
+from plots.render.formats import interval, number
+from plots.render.markdown import render_markdown
 
 from benchmarks.compare.groups import read_measured
 from benchmarks.targets import bridge, peak, whole_runs
 from benchmarks.targets.setting import Setting
 from benchmarks.targets.target import Target
-from prl.study.running.freshness import write_json
-from plots.pages import manual
-from plots.pages.grid import grid_of
-from plots.pages.mode_limits import mode_limit_tables, speedup_limit
-from tools.readme import COMPARE_SAMPLES, ROOT, manual_pages
 from prl.report.records import load_records
 from prl.report.records.archive import unpacked
-from plots.render.formats import interval, number
-from plots.render.markdown import render_markdown
 from prl.statistics import Estimate
+from prl.study.running.freshness import write_json
+from tools.readme import COMPARE_SAMPLES, ROOT, manual_pages
 
 
 def test_the_manual_has_the_tables_of_the_stored_samples() -> None:

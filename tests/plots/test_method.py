@@ -4,13 +4,13 @@ import math
 
 import numpy as np
 import pytest
-from scipy import optimize, stats
-
-from prl.report.records import RecordSet
-from prl.report.records.method import Method
 from plots.ppo.learning import HELD, Learning
 from plots.verdicts import Kind, Verdict, any_of, judge_figure
 from plots.verdicts.rules import Rules
+from prl.report.records.method import Method
+from scipy import optimize, stats
+
+from prl.report.records import RecordSet
 from prl.statistics import Estimate
 
 DRAWS = 4000

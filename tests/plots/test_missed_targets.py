@@ -4,14 +4,7 @@ import math
 import re
 
 import pytest
-
-from prl.study.planning.comparison import declarations_of
-from prl.study.planning.page import Outline
-from prl.study.planning.table import tables_of
-from prl.report.estimates.estimates import Estimates
-from prl.report.estimates.measured import Measured
 from plots.pages.outline import findings
-from prl.report.records import RecordSet
 from plots.render.cells import NOT_REACHED, NOTHING
 from plots.render.data import table_csv
 from plots.render.formats import estimate_cells, with_interval
@@ -19,6 +12,13 @@ from plots.render.markdown import render_markdown
 from plots.tables.declared import filled_table
 from plots.verdicts import Kind, judge_above
 from plots.verdicts.evidence import evidence_of
+
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.measured import Measured
+from prl.report.records import RecordSet
+from prl.study.planning.comparison import declarations_of
+from prl.study.planning.page import Outline
+from prl.study.planning.table import tables_of
 
 SEEDS = 14
 COMPARISONS = [

@@ -5,14 +5,14 @@ import tarfile
 from unittest import mock
 
 import pytest
+from plots.pages.stale import stale_blocks
+from plots.render.formats import number
+from plots.verdicts.material import gather
 from program import ROOT
 
 from prl.report import difference
-from plots.pages.stale import stale_blocks
-from prl.report.records import load_records
-from plots.render.formats import number
 from prl.report.command import write_report
-from plots.verdicts.material import gather
+from prl.report.records import load_records
 
 RELEASED = ROOT / "tests/stored/4d877aed/records"
 FACTOR = 3
@@ -40,7 +40,10 @@ def reports(tmp_path_factory):
             record = json.loads(path.read_text())
             record[speed] /= FACTOR
             path.write_text(json.dumps(record))
-    with mock.patch("matplotlib.figure.Figure.savefig"), mock.patch("prl.report.command.amendments_of", return_value={}):
+    with (
+        mock.patch("matplotlib.figure.Figure.savefig"),
+        mock.patch("prl.report.command.amendments_of", return_value={}),
+    ):
         for folder in (before, after):
             write_report(folder, folder)
     return before, after, winner, deciding

@@ -5,11 +5,6 @@ import re
 from dataclasses import replace
 
 import pytest
-from program import ROOT
-
-from plots import report
-from prl.report.figures.compact_svg import compact_svg
-from prl.report.figures.interval_figure import Dot, dots_figure
 from plots.pages import quick
 from plots.pages.grid import GPU, csv_label, grid_of
 from plots.pages.grid_answer import answer_blocks
@@ -17,13 +12,18 @@ from plots.pages.grid_summary import communication_table, convergence_table, lar
 from plots.pages.screen import screen_text
 from plots.pages.standard.groups import load_warning
 from plots.pages.study import build_page
-from tools.readme import REFERENCE
-from prl.report.records.archive import unpacked
 from plots.render.blocks import Table, all_blocks
 from plots.render.html import render_html
 from plots.verdicts.material import gather
+from program import ROOT
+
+from plots import report
 from prl.modes import FIVE_MODES
+from prl.report.figures.compact_svg import compact_svg
+from prl.report.figures.interval_figure import Dot, dots_figure
+from prl.report.records.archive import unpacked
 from prl.statistics import Estimate
+from tools.readme import REFERENCE
 
 THREE_TABLES = ["Speedup", "Convergence", "Communication"]
 # A quick run without the headline prints the grid's tables in its place.

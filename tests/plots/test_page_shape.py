@@ -5,10 +5,6 @@ from dataclasses import replace
 from unittest import mock
 
 import pytest
-from program import ROOT
-
-from prl.study.planning.study import load_studies
-from prl.report.estimates.measured import Measured
 from plots.pages.amendments import amendments_page
 from plots.pages.not_run import not_run_blocks
 from plots.pages.outline import PLACE, Outline, findings
@@ -20,6 +16,10 @@ from plots.verdicts import Kind, Verdict, not_run
 from plots.verdicts.amendments import Amendment
 from plots.verdicts.evidence import Evidence, Judged
 from plots.verdicts.material import gather
+from program import ROOT
+
+from prl.report.estimates.measured import Measured
+from prl.study.planning.study import load_studies
 
 AMENDMENT = Amendment("an earlier threshold", "a reason", "", "", "", changes_verdict=False, general=False)
 AMENDMENTS = {"D4.c1": [AMENDMENT], "D4.speed": [AMENDMENT]}

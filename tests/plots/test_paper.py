@@ -4,15 +4,15 @@ import re
 
 import pytest
 from matplotlib import pyplot as plt
+from plots.render.blocks import Row, Table
+from plots.render.formats import interval
+from plots.render.text import literal
 
 from plots import report
 from prl.report.figures.drawing import BLUE, ORANGE, figure_options, legend_label, style, svg_bytes
 from prl.report.figures.user_style import read_style
-from plots.render.blocks import Row, Table
-from plots.render.formats import interval
 from prl.report.render.latex import render_latex
 from prl.report.render.latex_text import inline
-from plots.render.text import literal
 from prl.statistics import Estimate
 
 

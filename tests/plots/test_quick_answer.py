@@ -6,18 +6,18 @@ import re
 from dataclasses import replace
 
 import pytest
-from program import ROOT
-
-from plots import report
-from prl.report.estimates.measured import Measured
 from plots.pages import machines, quick
 from plots.pages.machine_curves import Machine
 from plots.pages.machine_ranking import headline_of, ranking_table, stored_headlines
 from plots.pages.screen import headline_text
 from plots.pages.standard import whole_runs
 from plots.pages.stopwatch import timed_trainings
-from prl.report.records import load_records
 from plots.render.footnote import ROUGH_NOTE
+from program import ROOT
+
+from plots import report
+from prl.report.estimates.measured import Measured
+from prl.report.records import load_records
 
 pytestmark = pytest.mark.usefixtures("no_drawing")
 RUN = ROOT / "tests/stored/74091d9e/quick.tar.xz"

@@ -3,10 +3,10 @@
 from dataclasses import replace
 
 import pytest
-
-from prl.report.estimates.measured import Measured
 from plots.pages import quick
 from plots.pages.quoted_figures import figures_without_estimate, with_current_figures
+
+from prl.report.estimates.measured import Measured
 
 PAGE = """Threads gained [1.50][gain] on Pendulum-v1, where collection is [4 %][share] of the time.
 

@@ -2,14 +2,14 @@
 
 from types import SimpleNamespace
 
-from program import ROOT
-
-from prl.report.estimates.measured import Measured
 from plots.pages import scaling_curve
 from plots.pages.grid import GPU, Grid, grid_caveats, grid_of
 from plots.pages.quick import REFERENCE
-from prl.report.records import load_records
+from program import ROOT
+
 from prl.modes import MODES
+from prl.report.estimates.measured import Measured
+from prl.report.records import load_records
 
 LABELS = {
     "threads": "rollout threads",

@@ -7,7 +7,6 @@ from html.parser import HTMLParser
 
 import pytest
 from markdown_it import MarkdownIt
-
 from plots.render.blocks import Bullets, Listing, Paragraph, Row, Table, figures_table
 from plots.render.data import table_csv
 from plots.render.formats import number

@@ -8,12 +8,12 @@ from operator import getitem
 import matplotlib
 import pytest
 from matplotlib import pyplot as plt
+from plots.verdicts.material import gather
 from program import ROOT
 
 from plots import report
 from prl.report.figures.drawing import style, svg_bytes
 from prl.report.records.archive import unpacked
-from plots.verdicts.material import gather
 from prl.row_tables import read_with_tables
 
 RELEASED = ROOT / "tests/stored/4d877aed"

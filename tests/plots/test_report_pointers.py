@@ -4,17 +4,17 @@ import os
 from dataclasses import replace
 
 import pytest
-
 from plots.pages import quick
 from plots.pages.settings import steal_sentences
 from plots.pages.shape import NO_ANSWER
 from plots.pages.stored import with_stored_answer
-from prl.report.records import load_records
-from prl.report.records.stored import STORED
 from plots.render.blocks import Paragraph
 from plots.render.markdown import render_markdown
-from prl.report.render.processes import results_of_jobs
 from plots.render.text import Link
+
+from prl.report.records import load_records
+from prl.report.records.stored import STORED
+from prl.report.render.processes import results_of_jobs
 
 
 def test_the_steal_beside_the_headline_is_the_mean_of_its_own_runs():

@@ -12,15 +12,6 @@ from dataclasses import replace
 import pytest
 from history import skip_without_commit
 from matplotlib.figure import Figure
-from program import ROOT
-from released_columns import changed_headers
-from traced_intervals import formatted_intervals, untraced
-
-from tools.check_report import missing
-from prl.study.planning.runs import Stage
-from prl.study.planning.study import EARLIER_FOLDER, load_studies, study_named
-from prl.study.planning.task import Task
-from prl.report import difference
 from plots.pages.answers import decidable_claims, stated_claims
 from plots.pages.claim_sentences import FINDINGS, INSTEAD, measurement_sentence
 from plots.pages.front_page import timed_table
@@ -34,19 +25,28 @@ from plots.pages.stopwatch import timed_trainings
 from plots.pages.study import build_page
 from plots.pages.unequal_cores import unequal_cores_note
 from plots.pages.verdict_table import reason_cell
-from tools.readme import README, REFERENCE, published_files
 from plots.render.formats import NOTHING, inline_cell
 from plots.render.markdown import render_markdown
 from plots.render.text import plain
-from prl.report.command import terminal_text, write_report
-from plots import claims_of
-from plots.ppo import report_tables
-from plots.workers import precision
 from plots.verdicts import Kind, not_run
 from plots.verdicts.amendments import amendments_of
 from plots.verdicts.export import verdict_data
 from plots.verdicts.material import gather, judge_study
 from plots.verdicts.rules import Rules, initial_weights_note
+from program import ROOT
+from released_columns import changed_headers
+from traced_intervals import formatted_intervals, untraced
+
+from plots import claims_of
+from plots.ppo import report_tables
+from plots.workers import precision
+from prl.report import difference
+from prl.report.command import terminal_text, write_report
+from prl.study.planning.runs import Stage
+from prl.study.planning.study import EARLIER_FOLDER, load_studies, study_named
+from prl.study.planning.task import Task
+from tools.check_report import missing
+from tools.readme import README, REFERENCE, published_files
 
 RELEASED = ROOT / "tests/stored/f21396c9/records"
 

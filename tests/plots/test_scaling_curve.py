@@ -2,10 +2,11 @@
 
 from types import SimpleNamespace
 
+from plots.pages import scaling_curve
+
+from prl.report.estimates.measured import Measured
 from prl.study.planning.quick import QUICK, studies_of_profile
 from prl.study.planning.study import load_studies
-from prl.report.estimates.measured import Measured
-from plots.pages import scaling_curve
 
 
 def test_auto_stands_at_the_most_threads_that_it_could_choose(monkeypatch):

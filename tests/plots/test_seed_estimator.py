@@ -7,8 +7,8 @@ import numpy as np
 import pytest
 from scipy import stats
 
-from prl.study.planning.comparison import declarations_of
 from prl.report.estimates.estimates import Estimates
+from prl.study.planning.comparison import declarations_of
 
 EVALUATIONS = 20
 SERIAL = [3, 5, 8, 4, 6, 9]

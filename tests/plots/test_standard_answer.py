@@ -11,7 +11,6 @@ from model_study import (
     page_of,
     study_and_records,
 )
-
 from plots.pages.standard.answer import answer
 from plots.pages.standard.groups import groups_of
 from plots.pages.standard.tables import final_tables

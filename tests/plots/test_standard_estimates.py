@@ -13,12 +13,12 @@ from model_study import (
     named_as_best,
     study_and_records,
 )
-
-from prl.study.quantities import QUANTITIES
-from prl.report.estimates.export import declared_estimates
 from plots.pages.standard.answer import answer
 from plots.pages.standard.curves import scaling_curves
 from plots.pages.standard.groups import groups_of
+
+from prl.report.estimates.export import declared_estimates
+from prl.study.quantities import QUANTITIES
 
 
 def test_strong_scaling_follows_amdahls_law_and_is_exported():

@@ -14,11 +14,11 @@ from model_study import (
     page_of,
     study_and_records,
 )
-
-from prl.report.figures.drawing import MODE_COLOURS, OTHER_COLOURS, figure_options, mode_colour
 from plots.pages.standard import figures
 from plots.pages.standard.groups import groups_of
+
 from prl.modes import flags_and_benchmarks
+from prl.report.figures.drawing import MODE_COLOURS, OTHER_COLOURS, figure_options, mode_colour
 
 
 @pytest.mark.parametrize("draw", [figures.learning_figure, figures.communication_figure])

@@ -19,27 +19,27 @@ from model_study import (
     page_of,
     study_and_records,
 )
-from traced_intervals import formatted_intervals, untraced
-
-from prl.study.documents import load_documents
-from prl.study.planning.study import study_named
-from prl.report.estimates.export import declared_estimates, estimates_document
 from plots.pages.chosen import page_for_terminal
 from plots.pages.shape import shaped
 from plots.pages.standard.curves import scaling_curves
 from plots.pages.standard.groups import groups_of
 from plots.pages.standard.tables import speed_table
 from plots.pages.study import commands_table
-from prl.report.records import RecordSet
+from plots.ppo.communication_tables import communication_tables
+from plots.ppo.speed_tables import speed_tables
 from plots.render.cells import Bounds
 from plots.render.data import table_csv
 from plots.render.files import figure_and_table_files
 from plots.render.html import render_html
 from plots.render.markdown import render_markdown
 from plots.render.terminal import WIDTH, render_table
-from plots.ppo.communication_tables import communication_tables
-from plots.ppo.speed_tables import speed_tables
+from traced_intervals import formatted_intervals, untraced
+
 from plots.ppo.timing import Timing
+from prl.report.estimates.export import declared_estimates, estimates_document
+from prl.report.records import RecordSet
+from prl.study.documents import load_documents
+from prl.study.planning.study import study_named
 
 
 def test_hosts_get_a_column_a_curve_and_a_bound_from_all_their_cores():

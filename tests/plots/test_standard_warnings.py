@@ -4,7 +4,6 @@ from unittest import mock
 
 import pytest
 from model_study import PAIR, STEPS, SWEEP, blocks_of, change, column, curve, estimates_of, page_of, study_and_records
-
 from plots.pages.chosen import page_for_terminal
 from plots.pages.standard import page
 from plots.pages.standard.groups import groups_of

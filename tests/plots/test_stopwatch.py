@@ -5,13 +5,13 @@ import json
 import shutil
 
 import pytest
+from prl.report.records.method import Method
 from program import PRL
 
-from prl.study import reproduce
-from prl.study.quantities import QUANTITIES
-from prl.study.planning.study import load_study
-from prl.report.records.method import Method
 from prl.report.command import write_report
+from prl.study import reproduce
+from prl.study.planning.study import load_study
+from prl.study.quantities import QUANTITIES
 
 STUDY = """
 [groups.pole]

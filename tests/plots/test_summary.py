@@ -5,8 +5,6 @@ from unittest import mock
 
 import pytest
 from model_study import PAIR, change, study_and_records
-
-from prl.study.problem.request import with_request
 from plots.pages import study as study_pages
 from plots.pages.chosen import page_for_terminal
 from plots.pages.recommendation import train_command
@@ -14,8 +12,10 @@ from plots.pages.standard import page as standard
 from plots.pages.standard.groups import groups_of
 from plots.render.blocks import Table
 from plots.render.formats import NOTHING
+
 from plots import StoredStudy
 from prl.modes import FIVE_MODES
+from prl.study.problem.request import with_request
 
 NAMES = ["Speedup", "Convergence", "Communication"]
 FIGURES = [name for name in vars(standard.figures) if name.endswith("_figure")]

@@ -6,18 +6,18 @@ import math
 
 import numpy as np
 import pytest
+from plots.pages.scaling_curve import best_count
 from program import ROOT
 from released_columns import changed_headers
 from scipy import stats
 
 from plots import report
+from prl.measuring.estimates import geometric_mean
 from prl.report.estimates.checks import window_faults
 from prl.report.estimates.estimates import Estimates
 from prl.report.estimates.measured import Measured
 from prl.report.estimates.to_target import FEWEST_SEEDS, quotient, ranking_of
-from plots.pages.scaling_curve import best_count
 from prl.report.records import load_records
-from prl.measuring.estimates import geometric_mean
 
 RELEASED = ROOT / "tests/stored/fe86b803/quick.tar.xz"
 SERIAL, THREADS, PIPELINE = (f"workers.grid_python-{name}" for name in ("serial", "threads-2", "pipelined-2"))

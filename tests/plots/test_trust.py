@@ -5,17 +5,17 @@ import re
 from dataclasses import replace
 
 import pytest
-from program import ROOT
-
 from plots.pages import trust
 from plots.pages.overview import claim_tables
-from tools.readme import REFERENCE
 from plots.render.blocks import FilesOnly
 from plots.render.data import table_csv
 from plots.render.markdown import render_markdown
 from plots.verdicts import Kind, Verdict
 from plots.verdicts.amendments import Amendment
 from plots.verdicts.material import gather
+from program import ROOT
+
+from tools.readme import REFERENCE
 
 
 @pytest.fixture(scope="module")

@@ -9,10 +9,10 @@ from itertools import pairwise
 import pytest
 from program import PRL
 
-from prl.study import reproduce
-from prl.study.quantities import evaluation_times, whole_run_seconds
-from prl.study.planning.study import load_study
 from prl.report.command import write_report
+from prl.study import reproduce
+from prl.study.planning.study import load_study
+from prl.study.quantities import evaluation_times, whole_run_seconds
 
 STUDY = """
 [groups.pole]

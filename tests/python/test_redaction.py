@@ -5,8 +5,8 @@ import tomllib
 
 import pytest
 
-from prl.study.planning.omitted_values import check_complete, restored, tagging
 from prl.redaction import Redaction, redacted, redacted_message, rewritten_study, secrets_in
+from prl.study.planning.omitted_values import check_complete, restored, tagging
 
 PRIVATE = [
     {"command": "ANY_NAME=hunter2 python a.py"},

@@ -5,15 +5,15 @@ from pathlib import Path
 from unittest import mock
 
 import synthetic
-
-from prl.study.machine.build import Build
-from prl.study.planning.study import load_study
 from plots.pages.standard import page
 from plots.pages.standard.answer import answer
 from plots.pages.standard.groups import groups_of
-from prl.report.records import RecordSet
 from plots.render.blocks import Bullets, Paragraph, Table
 from plots.render.text import plain, spans
+
+from prl.report.records import RecordSet
+from prl.study.machine.build import Build
+from prl.study.planning.study import load_study
 
 MACHINE = synthetic.MACHINE | {"usable_cores": 64, "physical_cores": 64}
 COLLECT_SECONDS = 9e-5

@@ -7,11 +7,12 @@ from contextlib import contextmanager
 from functools import cache
 from unittest import mock
 
-from prl.report.estimates.export import estimates_document
 from plots.pages.trust import STORED_VERDICTS
-from prl.report.records.stored import STORED
 from plots.render import formats
 from plots.verdicts.material import gather
+
+from prl.report.estimates.export import estimates_document
+from prl.report.records.stored import STORED
 
 _END = r"(?:> )?-?(?:[\d,.]+|∞)"
 _INTERVAL = re.compile(rf"\[{_END}(?:,| to) {_END}\]")

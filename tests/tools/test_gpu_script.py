@@ -13,9 +13,9 @@ from fake_tools import fake_nvcc, fake_nvidia_smi, script, with_path
 from program import PRL, ROOT
 from stand_in import FOLDER, TORCH_CUDA, torch_folder
 
-from prl.study.machine.gpu import read_kernels
-from prl.report.records import load_records
 from prl.report.command import write_report
+from prl.report.records import load_records
+from prl.study.machine.gpu import read_kernels
 
 WORK = "rollout_64x64/CartPole-v1/environments:256"
 CHECK = {"name": "check/vtrace", "run_type": "check", "error_occurred": False, "difference": 0}

@@ -26,24 +26,25 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-from prl.study.planning.quick import is_quick
-from prl.study.running.digest_check import DigestCheck, check_digests
-from prl.report.estimates.estimates import FinalRecords
-from prl.report.estimates.export import declared_estimates, numbers_of
-from prl.report.estimates.measured import Measured
-from prl.report.estimates.native import native_speedups
 from plots.pages.quick import quick_material
 from plots.pages.stale import stale_text
-from prl.report.records.archive import plan_in, records_in, unpacked
-from prl.report.records.repeatable import bitwise_repeats, is_same_machine, repeated_runs
 from plots.render.blocks import Row, Table
 from plots.render.formats import NOTHING, number, percent
 from plots.render.terminal import WIDTH, render_table
 from plots.render.text import literal, plain
 from plots.verdicts.export import verdict_data
 from plots.verdicts.material import Material, gather
+
 from prl.measuring.estimates import half_width
+from prl.report.estimates.estimates import FinalRecords
+from prl.report.estimates.export import declared_estimates, numbers_of
+from prl.report.estimates.measured import Measured
+from prl.report.estimates.native import native_speedups
+from prl.report.records.archive import plan_in, records_in, unpacked
+from prl.report.records.repeatable import bitwise_repeats, is_same_machine, repeated_runs
 from prl.statistics import Estimate
+from prl.study.planning.quick import is_quick
+from prl.study.running.digest_check import DigestCheck, check_digests
 
 Entry = dict[str, Any]
 _Pairs = list[tuple[Entry, Entry]]

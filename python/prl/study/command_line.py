@@ -11,6 +11,10 @@ from contextlib import chdir
 from dataclasses import replace
 from pathlib import Path
 
+from prl.advice.command import seconds_of
+from prl.advice.problem import Budget
+from prl.modes import worker_counts
+from prl.options import typed
 from prl.study.command.cell import has_workers
 from prl.study.command.request import CommandRequest
 from prl.study.machine.build import describe_build
@@ -19,10 +23,9 @@ from prl.study.planning.configuration import STOPWATCH
 from prl.study.planning.profile import load_profile, profile_names
 from prl.study.planning.quick import QUICK, measuring_seconds, studies_of_profile
 from prl.study.planning.runner_check import checked, with_default_options, with_replay_check
-from prl.study.planning.study import Study, check_distinct, load_studies, load_study
+from prl.study.planning.study import Study, load_studies, load_study
 from prl.study.planning.study_file import nearest_name
 from prl.study.planning.study_name import released_names
-from prl.suite import SUITE
 from prl.study.planning.task import Task, chosen_names
 from prl.study.planning.worker_counts import worker_counts as counts_for_cores
 from prl.study.problem.design import REPORT_SECONDS
@@ -31,10 +34,7 @@ from prl.study.problem.study_text import options_of
 from prl.study.running import optimum
 from prl.study.running.freshness import write_whole
 from prl.study.running.output_folder import check_output, name_in
-from prl.advice.command import seconds_of
-from prl.advice.problem import Budget
-from prl.modes import worker_counts
-from prl.options import typed
+from prl.suite import SUITE
 
 _BUDGET = "10m"
 _DESCRIPTION = "Measures speedup, convergence and communication of the built-in studies, or of your problem or trainer."
@@ -258,8 +258,6 @@ def _with_study(task: Task, study: Study, only: str) -> Task:
     study.check_size(task.profile, task.build)
     names = chosen_names(only, [study])
     check_output(task.output, study)
-    if study.experiments:
-        check_distinct([*(other for other in load_studies() if other.name != study.name), study])
     # The runs start in the study's folder, and must find the same modules there.
     paths = [os.path.abspath(path) for path in os.environ.get("PYTHONPATH", "").split(os.pathsep) if path]
     if any(cell.program for cell in study.cells):

@@ -10,9 +10,9 @@ from collections.abc import Callable
 from functools import partial
 from operator import itemgetter
 
-from prl.study import kinds
 from prl.losses import LOSS_NAMES, can_explain, losses_of
 from prl.records import COMMAND, Record, held_from, return_key
+from prl.study import kinds
 
 Function = Callable[..., float]
 

@@ -49,7 +49,7 @@ from prl.study.running.stored_steps import store_steps
 from prl.study.running.tuning import tune_learning_rates
 from prl.study.planning.study import load_studies, load_study
 from prl.study.planning.task import Costs, Task, chosen_names
-from experiments.subjects.local_ray import namespace_warning
+from prl.suite.experiments.subjects.local_ray import namespace_warning
 from prl.errors import Error
 from prl.launcher import Child, stop_by_signals
 from prl.measuring.estimates import FEWEST
@@ -356,49 +356,11 @@ def failed_cells(failures: dict[str, str]) -> dict[str, str]:
     return {record.rpartition("-")[0].rpartition(".")[0] or optimum.PROGRAM: why for record, why in failures.items()}
 
 
-def _output_of_report(task: Task, *options: str) -> str:
-    # A program of its own, because plots/ builds on this package.
-    words = ["--records", str(task.records), "--output", str(task.output), *options]
-    if task.outside and task.outside.declared_with_functions:
-        words += ["--study", str(task.outside.path)]
-    paths = os.pathsep.join(filter(None, [str(SUITE), os.environ.get("PYTHONPATH")]))
-    written = subprocess.run(
-        [sys.executable, "-P", "-m", "prl.report.command", *words], env={**os.environ, "PYTHONPATH": paths}, capture_output=True, text=True
-    )
-    if written.returncode != 0:
-        error = RecordError if written.returncode == 2 else OSError
-        raise error(written.stderr.strip().removeprefix("prl.report.command: "))
-    sys.stderr.write(written.stderr)
-    return written.stdout
+def report(task: Task) -> None:
+    """Writes the pages from the records, and prints their summary."""
+    from prl.report.writing import write_report  # imported here, so that the runs start sooner
 
-
-def report(task: Task, with_claims: bool = True) -> None:
-    """Writes report.md and report.html from the records and prints the tables."""
-    options = [] if with_claims else ["--tables-only"]
-    if task.only and with_claims and not task.outside:
-        options += ["--print-only", ",".join(task.only)]
-    print(_output_of_report(task, *options), end="", flush=True)
-
-
-def open_claims_of(task: Task) -> OpenClaims:
-    return dict(json.loads(_output_of_report(task, "--open-claims")))
-
-
-def _report_part(task: Task, finished: str, with_claims: bool) -> None:
-    """Writes the report so far. Only its opening answers are printed, because the run ends with the final tables."""
-    with redirect_stdout(io.StringIO()) as printed:
-        report(replace(task, only=()), with_claims=with_claims)
-    answers = printed.getvalue().partition("\n\n")[0]
-    print(f"\n{answers}\n\n{finished}\nreport: {task.output}/report.html")
-    print("You may stop here with Ctrl-C. The same command continues later.\n", flush=True)
-
-
-def report_headline(task: Task) -> None:
-    _report_part(task, "The PPO document's tables are ready. More repetitions and the claims follow.", with_claims=False)
-
-
-def report_verdicts(task: Task) -> None:
-    _report_part(task, "The verdicts are ready. The remaining runs serve no claim.", with_claims=True)
+    print(write_report(task.records, task.output, printed=() if task.outside else task.only), flush=True)
 
 
 def _name_failures(failures: dict[str, str]) -> None:
@@ -445,7 +407,7 @@ def main(arguments: list[str] | None = None) -> int:
                 if options.tune_learning_rates:
                     tune_learning_rates(task)
                     return 0
-                failures = execute(task, report_headline, open_claims_of, report_verdicts)
+                failures = execute(task)
                 if task.is_quick:
                     return _finish_quick(task, failures)
                 report(task)

@@ -6,9 +6,9 @@ import re
 from collections.abc import Mapping
 from statistics import median
 
-from prl.study.quantities import SAME_WORK
 from prl.machine_load import RUN_LIMIT
 from prl.records import Record
+from prl.study.quantities import SAME_WORK
 
 Runs = Mapping[int, Record]  # by replicate
 

@@ -16,14 +16,14 @@ from benchmarks.coverage import recorded_ratios
 from benchmarks.limits.document import read_limits
 from benchmarks.regress.history import append_line, read_history
 from benchmarks.regress.record import read_base
-from prl.study.running import freshness
-from tools.readme import REFERENCE
 from plots.ppo.timing import rate
 from prl.advice.answer import text, text_of
 from prl.advice.page import page
 from prl.diagnosis import answer
 from prl.diagnosis.page import page as page_of_diagnosis
 from prl.modes import with_usual_names
+from prl.study.running import freshness
+from tools.readme import REFERENCE
 
 RELEASED, SECOND, THIRD = (ROOT / "tests/stored" / commit for commit in ("f21396c9", "1ba96ee3", "6e872db0"))
 FOURTH = ROOT / "tests/stored/4d877aed"

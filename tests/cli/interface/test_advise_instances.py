@@ -6,10 +6,6 @@ import pytest
 from program import PRL, ROOT
 from scripted_advice import advise
 
-from prl.study.costs.calibration import StepCosts
-from prl.study.machine.build import describe_build
-from prl.study.planning.runner_check import ask_runner
-from prl.study.reproduce import load_task, parse_arguments
 from prl.advice import problem as problems
 from prl.advice import sharing, workload
 from prl.advice.candidates import SERIAL
@@ -18,6 +14,10 @@ from prl.advice.problem import Budget, Problem
 from prl.advice.question import Question
 from prl.advice.race import Race
 from prl.options import given
+from prl.study.costs.calibration import StepCosts
+from prl.study.machine.build import describe_build
+from prl.study.planning.runner_check import ask_runner
+from prl.study.reproduce import load_task, parse_arguments
 
 pytestmark = pytest.mark.preloaded("gymnasium")
 

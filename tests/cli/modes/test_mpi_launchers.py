@@ -9,11 +9,11 @@ from fake_tools import script
 from program import LONG_WAIT, PRL, SMALL, Program, mpirun, rank_of, read_json, run, train
 
 from experiments.hosts.run import why_not
+from prl.launcher import one_host_environment, processes_of_session
+from prl.mpi_launcher import missing_open_mpi
 from prl.study.machine.build import describe_build
 from prl.study.machine.hosts import find_hosts, hostfile_warnings
 from prl.study.machine.software import missing_software
-from prl.launcher import one_host_environment, processes_of_session
-from prl.mpi_launcher import missing_open_mpi
 
 MPI = "--collect mpi --workers 2 --rounds 1"
 TRAINING = ["train", *SMALL, *MPI.split()]

@@ -7,12 +7,12 @@ import pytest
 from program import PRL, ROOT, digest, read_json, run, serial_digest, train
 from record_schema import SCHEMA
 
-from prl.study.planning.study import load_study
-from prl.study.problem.modes import candidates
-from prl.study.running.field_types import wrong_field
 from prl.advice.candidates import Candidate
 from prl.modes import FORMS, PLACES
 from prl.options import given
+from prl.study.planning.study import load_study
+from prl.study.problem.modes import candidates
+from prl.study.running.field_types import wrong_field
 
 LISTED = json.loads(subprocess.check_output([PRL, "list", "--json"]))
 CHOICES = ("inference", "agreement", "schedule")

@@ -11,17 +11,17 @@ import numpy as np
 import pytest
 import synthetic
 from matplotlib.axes import Axes
-from program import ROOT
-
-from prl.study.quantities import evaluation_steps
-from prl.study.machine.build import Build
-from prl.study.planning.study import study_named
+from plots.algorithms.figures import spread_places
 from plots.pages.study import build_page
 from plots.render.blocks import Caveat, Table
 from plots.render.data import table_csv
-from plots.algorithms import readme_tables
-from plots.algorithms.figures import spread_places
 from plots.verdicts.material import gather
+from program import ROOT
+
+from plots.algorithms import readme_tables
+from prl.study.machine.build import Build
+from prl.study.planning.study import study_named
+from prl.study.quantities import evaluation_steps
 
 STUDY = study_named("algorithms")
 SECONDS = {"serial": 20, "threads-2": 16, "processes-2": 25, "mpi-2": 12.5, "auto": 10, "gpu-2": 40}

@@ -5,12 +5,12 @@ from unittest import mock
 import pytest
 from program import ROUND_STEPS, train
 
-from prl.study.documents import load_documents
-from prl.study.planning.study import study_named
-from prl.report.estimates.measured import Measured
-from prl.report.records import RecordSet
 from plots import architectures
 from plots.architectures import speedup_with_a_core_each, step_bytes_of_all_workers
+from prl.report.estimates.measured import Measured
+from prl.report.records import RecordSet
+from prl.study.documents import load_documents
+from prl.study.planning.study import study_named
 
 WORKERS = 4
 # Two minibatches make a round of a synchronous run. Each value is the number of parameter vectors that a round sends.

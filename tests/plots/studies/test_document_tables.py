@@ -5,27 +5,27 @@ from dataclasses import replace
 
 import pytest
 from matplotlib.figure import Figure
-
-from prl.study.costs.calibration import D4_PARAMETERS, step_costs
-from prl.study.definitions import load_experiments
-from prl.study.documents import load_documents
-from prl.study.planning.study import load_studies, study_named
-from prl.report.estimates.estimates import FinalRecords
 from plots.pages.headline import answered_tables, document_blocks
-from plots.render.blocks import Table
-from plots.render.data import table_csv
-from plots.render.markdown import render_markdown
-from plots.ppo import learning_figures, timing_figures
 from plots.ppo.convergence_tables import convergence_tables
 from plots.ppo.programs import programs_table
 from plots.ppo.report_tables import communication as communication_table
 from plots.ppo.side_by_side import bounds_table
 from plots.reinforce.tables import reinforce_tables
+from plots.render.blocks import Table
+from plots.render.data import table_csv
+from plots.render.markdown import render_markdown
 from plots.tables.document_table import verdict_cells
 from plots.verdicts import Kind, Verdict
 from plots.verdicts.export import verdict_data
 from plots.verdicts.material import Material
 from plots.verdicts.summary import summary_table
+
+from plots.ppo import learning_figures, timing_figures
+from prl.report.estimates.estimates import FinalRecords
+from prl.study.costs.calibration import D4_PARAMETERS, step_costs
+from prl.study.definitions import load_experiments
+from prl.study.documents import load_documents
+from prl.study.planning.study import load_studies, study_named
 
 EXPERIMENTS, DOCUMENTS = load_experiments(), load_documents()
 

@@ -6,18 +6,18 @@ import math
 
 import numpy as np
 import pytest
+from plots.learning_at_scale.critical_batch import critical_batches, fit_critical_batch, largest_misfit
+from plots.learning_at_scale.projection import checks, fastest_workers, projected_seconds
+from plots.learning_at_scale.tables import rule_outcome
+from plots.pages.section import section_blocks
+from plots.render.blocks import Paragraph
 
+from plots.learning_at_scale import figures
+from plots.learning_at_scale.results import Results
+from prl.report.records import Record, RecordSet
 from prl.study.documents import load_documents
 from prl.study.planning.study import study_named
 from tools.reference import evaluations_only
-from plots.pages.section import section_blocks
-from prl.report.records import Record, RecordSet
-from plots.render.blocks import Paragraph
-from plots.learning_at_scale import figures
-from plots.learning_at_scale.critical_batch import critical_batches, fit_critical_batch, largest_misfit
-from plots.learning_at_scale.projection import checks, fastest_workers, projected_seconds
-from plots.learning_at_scale.results import Results
-from plots.learning_at_scale.tables import rule_outcome
 
 STUDY = study_named("learning_at_scale")
 ROLLOUT = 32

@@ -3,13 +3,13 @@
 from unittest import mock
 
 import pytest
-
-from prl.study.documents import load_documents
-from prl.study.planning.study import studies_of_plan
 from plots.pages.section import section_blocks
-from prl.report.records import RecordSet
 from plots.render.blocks import Answer, Table
 from plots.studies.earlier.long_training import seconds_ratio_at_equal_steps
+
+from prl.report.records import RecordSet
+from prl.study.documents import load_documents
+from prl.study.planning.study import studies_of_plan
 
 
 def training(speed, held_from=10, launch=0.0):

@@ -8,15 +8,15 @@ import pytest
 import synthetic
 from program import PRL
 
+from experiments.tuning import many_workers_search as search
+from plots.many_workers import samples_per_update, special_blocks
+from prl.report.records import RecordSet
 from prl.study.costs.calibration import StepCosts
 from prl.study.documents import load_documents
 from prl.study.machine.build import Build
 from prl.study.planning.profile import load_profile
 from prl.study.planning.study import study_named
 from prl.study.running.expected_digests import ExpectedDigests, checked_runs, digest_of_run, record_of_run
-from experiments.tuning import many_workers_search as search
-from prl.report.records import RecordSet
-from plots.many_workers import samples_per_update, special_blocks
 
 STUDY = study_named("many_workers")
 FULL = load_profile("full")

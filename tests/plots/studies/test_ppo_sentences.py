@@ -5,15 +5,15 @@ import re
 from dataclasses import replace
 
 import pytest
-from program import ROOT
-
-from prl.study.definitions import load_experiments
-from prl.study.documents import load_documents
-from prl.report.estimates.measured import Measured
 from plots.pages import quick
 from plots.render.blocks import Table
+from program import ROOT
+
 from plots.ppo import report_tables, sentences
 from plots.ppo.timing import Timing
+from prl.report.estimates.measured import Measured
+from prl.study.definitions import load_experiments
+from prl.study.documents import load_documents
 
 EXPERIMENTS, DOCUMENTS = load_experiments(), load_documents()
 

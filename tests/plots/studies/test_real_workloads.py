@@ -3,8 +3,8 @@
 import math
 
 import pytest
-
 from plots.ppo.learning import held_from
+
 from plots.real_workloads.quantities import last_training_return, step_cost_microseconds
 
 

@@ -5,25 +5,25 @@ import io
 from dataclasses import replace
 
 import pytest
-from scipy import stats
-
-from prl.study.definitions import load_experiments
-from prl.study.documents import load_documents
-from prl.study.planning.study import study_named
-from prl.report.estimates.estimates import share_of_seeds
-from prl.report.records import RecordSet
-from plots.render.data import table_csv
-from plots.ppo import report_tables
 from plots.ppo.claims import judge_claims
 from plots.ppo.convergence_tables import distinct_runs
 from plots.ppo.learning import Learning
 from plots.ppo.side_by_side import speedups, transfers
 from plots.ppo_search import ranked
+from plots.render.data import table_csv
 from plots.verdicts import Kind, judge_above
 from plots.verdicts.groups import ClaimGroup, group_of
 from plots.verdicts.material import judge_study
 from plots.verdicts.rules import Rules
+from scipy import stats
+
+from plots.ppo import report_tables
+from prl.report.estimates.estimates import share_of_seeds
+from prl.report.records import RecordSet
 from prl.statistics import Estimate
+from prl.study.definitions import load_experiments
+from prl.study.documents import load_documents
+from prl.study.planning.study import study_named
 
 EXPERIMENTS, DOCUMENTS = load_experiments(), load_documents()
 PROGRAMS = EXPERIMENTS["D4.programs"]

@@ -4,11 +4,12 @@ import math
 import re
 
 import pytest
-
-from prl.study.planning.study import study_named
-from prl.report.estimates.estimates import Estimates
-from prl.report.records import RecordSet
+from plots.verdicts.rules import Rules
 from plots.whole_training.headline import opening_sentences
+from plots.whole_training.rankings import headline_rankings
+from plots.whole_training.tables import headline_table, seeds_at_target
+from plots.whole_training.tuned_serial import tuning_sentence
+
 from plots.whole_training.quantities import (
     start_up_seconds,
     steps_taken,
@@ -16,10 +17,9 @@ from plots.whole_training.quantities import (
     wall_seconds_to_exit,
     wall_seconds_to_target,
 )
-from plots.whole_training.rankings import headline_rankings
-from plots.whole_training.tables import headline_table, seeds_at_target
-from plots.whole_training.tuned_serial import tuning_sentence
-from plots.verdicts.rules import Rules
+from prl.report.estimates.estimates import Estimates
+from prl.report.records import RecordSet
+from prl.study.planning.study import study_named
 
 SERIAL = "whole_training.pendulum-serial"
 THREADS = "whole_training.pendulum-learner-threads-2"

@@ -2,11 +2,12 @@
 
 from unittest import mock
 
+from plots.pages.section import section_blocks
+from plots.render.blocks import Answer, Figure, Table
+
+from prl.report.records import RecordSet
 from prl.study.documents import load_documents
 from prl.study.planning.study import study_named
-from plots.pages.section import section_blocks
-from prl.report.records import RecordSet
-from plots.render.blocks import Answer, Figure, Table
 
 
 def seeds(*returns):

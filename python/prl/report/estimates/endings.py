@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from prl.study.planning.comparison import match
-from prl.report.estimates.declared import built_in_studies
-from prl.report.estimates.pairing import Runs, pairs_of
 from prl.measuring.decisions import may_stop
 from prl.measuring.estimates import ERROR, error_after, speedup
+from prl.report.estimates.pairing import Runs, pairs_of
+from prl.study.planning.comparison import match
+from prl.study.planning.study import built_in_studies
 
 
 def _unrecorded(cells: list[str], sides: list[Runs]) -> list[dict[str, Any]]:

@@ -5,28 +5,26 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import cached_property, partial
+from functools import partial
 from typing import Any
 
 import numpy as np
 from scipy import special
 
-from prl.study.quantities import LOSS_QUANTITIES, QUANTITIES, Function, evaluation_returns
-from prl.study.planning.comparison import Declaration
-from prl.report.estimates import checks
-from prl.report.estimates.declared import comparisons_named, note_read
-from prl.report.estimates.endings import error_of
-from prl.report.estimates.measured import Measured
-from prl.report.estimates.missed import with_misses
-from prl.report.estimates.pairing import Runs, in_turns, learn_the_same, pairs_of, ratio_in_pairs
-from prl.report.estimates.quantities import bound_of, kind_of, quantity_of
-from prl.report.estimates.target_window import WINDOWED, Window, window_of
-from prl.report.records import RecordSet
-from prl.report.records.method import Method
 from prl.losses import ideal_speedup, losses_of
 from prl.measuring.estimates import ERROR, geometric_mean
 from prl.records import is_unseeded, return_key
+from prl.report.estimates import checks
+from prl.report.estimates.endings import error_of
+from prl.report.estimates.measured import Measured
+from prl.report.estimates.missed import with_misses
+from prl.report.estimates.pairing import Runs, in_turns, learn_the_same, pairs_of, ratio_in_pairs, typical_timing
+from prl.report.estimates.quantities import IN_A_ROW, bound_of, can_run, kind_of, quantity_of
+from prl.report.estimates.target_window import WINDOWED, Window, window_of
+from prl.report.records import RecordSet
 from prl.statistics import ROUGH, Estimate, Statistic, bootstrap, interquartile_mean, mean, median
+from prl.study.planning.comparison import Declaration
+from prl.study.quantities import LOSS_QUANTITIES, QUANTITIES, Function, evaluation_returns
 
 TIMING_ESTIMATORS = ("typical", "paired_ratio", "of_pairs")
 _TAIL = 0.025
@@ -44,7 +42,7 @@ _OVER_SEEDS: dict[str, Statistic] = {
 _RESTRICTED = (
     "restricted_steps_to_target",
     "restricted_seconds_from_launch",
-    "plots.verdicts.rules:restricted_seconds_to_target",
+    "plots.common:restricted_seconds_to_target",
 )
 _EMULATING_OPTIONS = ("step-cost", "reset-cost", "stand-in", "bandwidth", "delay")
 
@@ -112,9 +110,9 @@ def censored_median(quantity: str, values: list[float], runs: Runs) -> Measured:
     return Measured(**vars(bootstrap([known], median, positive=True)), limit=limit)
 
 
-def _as_remainder(estimate: Estimate, method: Method, sides: list[Runs], error: float) -> Estimate:
+def _as_remainder(estimate: Estimate, sides: list[Runs], error: float) -> Estimate:
     """Sets the overhead 'slower work' so that speedup and overheads add up to the ideal. Its interval only widens."""
-    speedup = ratio_in_pairs(method, sides[0], sides[1], QUANTITIES["steps_per_second"], error=error)
+    speedup = ratio_in_pairs(sides[0], sides[1], QUANTITIES["steps_per_second"], error=error)
     if speedup is None or math.isnan(estimate.value):
         return estimate
     runs, baselines = zip(*pairs_of(*sides), strict=True)
@@ -122,16 +120,14 @@ def _as_remainder(estimate: Estimate, method: Method, sides: list[Runs], error: 
     return replace(estimate, value=value, low=min(estimate.low, value), high=max(estimate.high, value))
 
 
-def _estimate(
-    declaration: Declaration, method: Method, quantity: Function, sides: list[Runs], error: float
-) -> Estimate | None:
+def _estimate(declaration: Declaration, quantity: Function, sides: list[Runs], error: float) -> Estimate | None:
     estimator = declaration.estimator
     tail = _TAIL / declaration.among
     if estimator == "paired_ratio":
-        return ratio_in_pairs(method, sides[0], sides[1], quantity, declaration.among, error)
+        return ratio_in_pairs(sides[0], sides[1], quantity, declaration.among, error)
     if estimator == "of_pairs":
         values = [quantity(first, second) for first, second in pairs_of(*sides)]
-        return method.estimate(values) if values else None
+        return typical_timing(values) if values else None
     if estimator == "paired_difference":
         values = [quantity(first) - quantity(second) for first, second in pairs_of(*sides)]
         return bootstrap([values], mean, tail) if values else None
@@ -148,7 +144,7 @@ def _estimate(
     if estimator == "censored_median":
         return censored_median(declaration.quantity, groups[0], sides[0])
     if estimator == "typical":
-        estimate = method.estimate(groups[0])
+        estimate = typical_timing(groups[0])
         is_share = kind_of(declaration.quantity).unit == "share"
         return as_share_of_time(estimate) if is_share else _with_open_end(estimate)
     # Seeds that miss a target are infinite, and the ratio of two such medians is not a number.
@@ -180,28 +176,17 @@ def _is_recorded(declaration: Declaration, needed: int, quantity: Function, side
         return False
 
 
-class FinalRecords(RecordSet):
-    """Records that no longer change, so that their estimates can be cached."""
-
-    @cached_property
-    def estimated(self) -> dict[str, Measured | None]:
-        return {}
-
-
 class Estimates:
     """The estimates of a set of records. Names of configurations are given without `prefix`."""
 
     def __init__(self, records: RecordSet, prefix: str = ""):
         self.records = records
         self.prefix = prefix
-        # Programs may pass any object with `runs` for the records.
-        self.method: Method = getattr(records, "method", Method())
-        self._plan: dict[str, Any] = getattr(records, "plan", {})
+        self._plan = records.plan
 
     def declared(self, comparison: str) -> list[Declaration]:
         """The comparison's declarations. Raises ValueError if no study declares it."""
-        note_read(comparison)
-        found = comparisons_named(self._plan, comparison)
+        found = [declaration for declaration in self.records.comparisons if declaration.id == comparison]
         if not found:
             raise ValueError(f"no study declares the comparison {comparison}")
         return found
@@ -209,8 +194,8 @@ class Estimates:
     def of(self, comparison: str, subject: str, baseline: str = "", **arguments: Any) -> Measured | None:
         """The comparison's estimate, or None where runs are missing or the subject is the baseline itself.
 
-        `baseline` chooses among several declared ones. An earlier criterion may also name configurations or `arguments`
-        that are not declared. Such an estimate has no id, since it is not exported.
+        `baseline` chooses among several declared ones. A caller may also name configurations or `arguments` that are
+        not declared. Such an estimate has no id, since it is not exported.
         """
         subject = self.prefix + subject
         baseline = baseline and self.prefix + baseline
@@ -238,8 +223,9 @@ class Estimates:
 
     def measure(self, declaration: Declaration, subject: str, baseline: str, after: int = 0) -> Measured | None:
         """The estimate for configurations that are named in full, from their replicates beyond `after`."""
-        note_read(declaration.id)
-        known = self.records.estimated if isinstance(self.records, FinalRecords) else {}
+        if not can_run(declaration):
+            return None
+        known: dict[str, Measured | None] = self.records.estimated
         key = repr((declaration, subject, baseline, after))
         if key not in known:
             known[key] = self._measure(declaration, subject, baseline, after)
@@ -249,7 +235,7 @@ class Estimates:
         """The runs to use on each side of the comparison, and the significance level of its interval."""
         if not _is_timing(declaration):
             return sides, ERROR
-        return in_turns(*sides) if self.method.in_turns else sides, error_of(self._plan, cells, sides)
+        return in_turns(*sides), error_of(self._plan, cells, sides)
 
     def target_window(self, cell: str) -> Window | None:
         """The window over which a target must be held, or None if the configuration's group has no user's command."""
@@ -262,7 +248,7 @@ class Estimates:
         arguments = declaration.arguments
         if declaration.quantity in WINDOWED and "in_a_row" not in arguments and (window := self.target_window(subject)):
             return partial(window.measure, declaration.quantity, arguments["target"]), 1
-        return quantity_of(declaration, self.method), arguments.get("in_a_row", self.method.in_a_row)
+        return quantity_of(declaration), arguments.get("in_a_row", IN_A_ROW)
 
     def _missed(self, declaration: Declaration, subject: str, runs: Runs) -> list[bool]:
         """Whether each run missed the target."""
@@ -278,7 +264,7 @@ class Estimates:
         )
         above, below = sides[::-1] if declaration.inverse else sides
         quantity, _ = self._quantity(declaration, subject)
-        return ratio_in_pairs(self.method, above, below, quantity, among, error)
+        return ratio_in_pairs(above, below, quantity, among, error)
 
     def _measure(self, declaration: Declaration, subject: str, baseline: str, after: int) -> Measured | None:
         cells = [subject, baseline] if baseline else [subject]
@@ -306,12 +292,12 @@ class Estimates:
             quantity, _ = self._quantity(replace(declaration, quantity="restricted_seconds_from_launch"), subject)
         if declaration.optional and not _is_recorded(declaration, needed, quantity, sides):
             return None
-        estimate = _estimate(declaration, self.method, quantity, sides[::-1] if declaration.inverse else sides, error)
+        estimate = _estimate(declaration, quantity, sides[::-1] if declaration.inverse else sides, error)
         if estimate is None:
             return None
         is_remainder = declaration.quantity == LOSS_QUANTITIES["slower_work"]
         if is_remainder:
-            estimate = _as_remainder(estimate, self.method, sides, error)
+            estimate = _as_remainder(estimate, sides, error)
         if declaration.quantity in LOSS_QUANTITIES.values():
             estimate = _within_the_ideal(estimate, sides[0], may_be_negative=is_remainder)
         if (
@@ -330,7 +316,7 @@ class Estimates:
             faults += checks.difference_faults(definitions, pairs_of(*sides), set(declaration.differs))
         if baseline and declaration.quantity == "whole_run_seconds":
             faults += checks.phase_faults(pairs_of(*sides))
-        if self.method.in_turns and _is_timing(declaration):
+        if _is_timing(declaration):
             faults += checks.turn_faults(pairs_of(*sides))
         return replace(
             measured,
@@ -366,7 +352,7 @@ class Estimates:
         except KeyError:
             # Records of other programs may lack the fields from which the bound is computed.
             return None
-        return self.method.estimate(bounds) if bounds and not np.isnan(bounds).any() else None
+        return typical_timing(bounds) if bounds and not np.isnan(bounds).any() else None
 
     def _emulated(self, cell: str) -> bool:
         definition = self._definition(cell)

@@ -3,28 +3,25 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Iterable
+from collections.abc import Iterable
 from dataclasses import asdict
 from typing import Any
 
-from prl.report.estimates.declared import declarations, declared_tables
 from prl.report.estimates.estimates import Estimates
 from prl.report.estimates.fastest import fastest
 from prl.report.estimates.measured import Measured
 from prl.report.records import RecordSet
 from prl.statistics import ROUGH, Estimate
+from prl.study.planning.study import Study
 
 SCHEMA_VERSION = 1
 
 
-def declared_estimates(records: RecordSet, only: Collection[str] = ()) -> list[Measured]:
-    """The estimates of all studies, or `only` of some. Raises ValueError if the records lack a quantity."""
+def declared_estimates(records: RecordSet, study: Study) -> list[Measured]:
+    """The estimates of a study's comparisons and columns. Raises ValueError if the records lack a quantity."""
     estimates = Estimates(records)
     found = []
-    of_columns = [column.declaration for table in declared_tables(records.plan) for column in table.columns]
-    for declaration in (*declarations(records.plan), *filter(None, of_columns)):
-        if only and declaration.study not in only:
-            continue
+    for declaration in study.declarations:
         try:
             found += estimates.rows(declaration)
             if declaration.fastest and (choice := fastest(estimates, declaration.id)):

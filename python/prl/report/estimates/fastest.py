@@ -6,14 +6,14 @@ import math
 from dataclasses import dataclass, replace
 from functools import partial
 
-from prl.study.planning.comparison import Declaration
+from prl.measuring.estimates import DEVIATION_OF_SEEDS, FEWEST, PairedEstimate
+from prl.measuring.ranking import Settings, rank
 from prl.report.estimates.estimates import Estimates
 from prl.report.estimates.measured import Measured
 from prl.report.estimates.quantities import kind_of, quantity_of
 from prl.report.records import RecordSet
-from prl.measuring.estimates import DEVIATION_OF_SEEDS, FEWEST, PairedEstimate
-from prl.measuring.ranking import Settings, rank
 from prl.statistics import Estimate
+from prl.study.planning.comparison import Declaration
 
 
 @dataclass(frozen=True)
@@ -46,7 +46,7 @@ def _qualifies(estimates: Estimates, declaration: Declaration, cell: str) -> boo
         return True
     # Only a study's own function shares the quantity's arguments.
     arguments = declaration.arguments if ":" in declaration.only_if else {}
-    condition = quantity_of(replace(declaration, quantity=declaration.only_if, arguments=arguments), estimates.method)
+    condition = quantity_of(replace(declaration, quantity=declaration.only_if, arguments=arguments))
     runs = estimates.records.runs[cell].values()
     return 2 * sum(map(condition, runs)) > len(runs)
 

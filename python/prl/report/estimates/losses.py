@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from prl.study.quantities import LOSS_QUANTITIES
+from prl.losses import Losses, beats_other_losses
 from prl.report.estimates.measured import Measured
 from prl.report.estimates.pairing import Runs, in_turns, pairs_of
 from prl.report.records import RecordSet
-from prl.losses import Losses, beats_other_losses
+from prl.study.quantities import LOSS_QUANTITIES
 
 NO_AGREED_LOSS = "unclear"
 LOSS_COMPARISONS = ("speedup", *LOSS_QUANTITIES.values())
@@ -31,7 +31,6 @@ def agreed_loss(records: RecordSet, estimates: ByComparison) -> str:
         return ""
     speedup = estimates["speedup"]
     sides: list[Runs] = [records.runs[speedup.subject], records.runs[speedup.baseline]]
-    if records.method.in_turns:
-        sides = in_turns(*sides)
+    sides = in_turns(*sides)
     largest = losses_in(estimates).largest
     return largest if beats_other_losses(largest, pairs_of(*sides)) else ""

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from prl.study.kinds import Dependence
 from prl.statistics import Estimate
+from prl.study.kinds import Dependence
 
 FAILED_CHECK = "failed check"
 

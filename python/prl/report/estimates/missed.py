@@ -9,8 +9,8 @@ import math
 from collections.abc import Sequence
 from dataclasses import replace
 
-from prl.study.planning.comparison import Declaration
 from prl.report.estimates.measured import Measured
+from prl.study.planning.comparison import Declaration
 
 
 def with_misses(measured: Measured, declaration: Declaration, missed: Sequence[Sequence[bool]]) -> Measured:

@@ -2,20 +2,19 @@
 
 from __future__ import annotations
 
-from prl.study.kinds import SPEED
-from prl.report.estimates.declared import declarations
+from prl.measuring.estimates import FEWEST
 from prl.report.estimates.estimates import Estimates
 from prl.report.estimates.measured import Measured
 from prl.report.estimates.quantities import kind_of
 from prl.report.records import RecordSet
-from prl.measuring.estimates import FEWEST
+from prl.study.kinds import SPEED
 
 
 def native_speedups(records: RecordSet) -> dict[str, Measured]:
     """The speedups over a single worker that have no injected cost and a core for each worker, by subject."""
     estimates = Estimates(records)
     found: dict[str, Measured] = {}
-    for declaration in declarations(records.plan):
+    for declaration in records.comparisons:
         is_speedup = declaration.estimator == "paired_ratio" and kind_of(declaration.quantity) == SPEED
         # A comparison whose sides differ in nothing is a control.
         if not is_speedup or not declaration.differs:

@@ -7,12 +7,15 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from operator import truediv
 
+from prl.measuring.estimates import DEVIATION_OF_TURNS, ERROR, FEWEST, geometric_mean, speedup, typical, with_pairs
 from prl.report.records import Record
-from prl.report.records.method import Method
-from prl.measuring.estimates import DEVIATION_OF_TURNS, ERROR, FEWEST, geometric_mean, with_pairs
 from prl.statistics import Estimate
 
 Runs = Mapping[int, Record]
+
+
+def typical_timing(launches: Sequence[float]) -> Estimate:
+    return typical(launches, error=ERROR)
 
 
 def pairs_of(first: Runs, second: Runs) -> list[tuple[Record, Record]]:
@@ -49,14 +52,14 @@ def in_turns(first: Runs, second: Runs) -> list[Runs]:
 
 
 def ratio_in_pairs(
-    method: Method, above: Runs, below: Runs, quantity: Callable[[Record], float], among: int = 1, error: float = ERROR
+    above: Runs, below: Runs, quantity: Callable[[Record], float], among: int = 1, error: float = ERROR
 ) -> Estimate | None:
     """The ratio, or None without a pair. A single run is compared with the whole other side, without an interval."""
     if not above or not below:
         return None
     if len(above) == 1 or len(below) == 1:
-        first, second = (method.estimate([quantity(run) for run in runs.values()]).value for runs in (above, below))
-        return method.ratio([first], [second])
+        first, second = (typical_timing([quantity(run) for run in runs.values()]).value for runs in (above, below))
+        return speedup([first], [second], 1, ERROR)
     numerators = []
     denominators = []
     both_missed = 0
@@ -78,4 +81,4 @@ def ratio_in_pairs(
         # The turns of one launch are not independent, so each launch counts as one value.
         ratios = list(map(truediv, numerators, denominators))
         return replace(with_pairs(geometric_mean(ratios, among), ratios, among), deviation=DEVIATION_OF_TURNS)
-    return method.ratio(numerators, denominators, among, error)
+    return speedup(numerators, denominators, among, error)

@@ -5,38 +5,40 @@ from __future__ import annotations
 import inspect
 import re
 from collections.abc import Mapping
-from contextlib import suppress
 from functools import partial
 
+from prl.study.functions import functions_of, guarded, report_function
 from prl.study.kinds import SPEED, QuantityKind
-from prl.study.quantities import BOUNDS, QUANTITIES, QUANTITY_KINDS, Function
 from prl.study.planning.comparison import Declaration
-from prl.study.planning.configuration import named_function
-from prl.study.planning.own_functions import guarded
-from prl.report.records.method import Method
+from prl.study.quantities import BOUNDS, QUANTITIES, QUANTITY_KINDS, Function
+
+# A training holds a return once so many evaluations in a row reach it.
+IN_A_ROW = 5
 
 
-def _function(what: str, name: str, known: Mapping[str, Function]) -> Function:
-    if name in known:
-        return known[name]
-    try:
-        function: Function = named_function(name)
-    except (ImportError, AttributeError) as error:
-        raise ValueError(f"the {what} '{name}' is not found: {error}") from error
+def can_run(declaration: Declaration) -> bool:
+    """Whether all functions that the declaration names exist and may run."""
+    return all(map(report_function, functions_of(declaration).values()))
+
+
+def _function(name: str, standard: Mapping[str, Function]) -> Function:
+    function = standard.get(name) or report_function(name)
+    if function is None:
+        raise ValueError(f"the function '{name}' is not found")
     return function
 
 
-def quantity_of(declaration: Declaration, method: Method) -> Function:
-    """The quantity's function with the declared arguments and the method's `in_a_row`. Raises ValueError."""
-    function = _function("quantity", declaration.quantity, QUANTITIES)
+def quantity_of(declaration: Declaration) -> Function:
+    """The quantity's function with the declared arguments. Raises ValueError."""
+    function = _function(declaration.quantity, QUANTITIES)
     arguments = dict(declaration.arguments)
     if inspect.isfunction(function) and "in_a_row" in inspect.signature(function).parameters:
-        arguments.setdefault("in_a_row", method.in_a_row)
+        arguments.setdefault("in_a_row", IN_A_ROW)
     return guarded(declaration, declaration.quantity, partial(function, **arguments))
 
 
-def _guessed_kind(quantity: str) -> QuantityKind:
-    """Guesses a quantity's kind from its name, since functions written for earlier releases declare none."""
+def _kind_by_name(quantity: str) -> QuantityKind:
+    """The kind of a user's function that has no @measures."""
     name = quantity.rpartition(":")[2]
     if name.endswith("_per_second"):
         return SPEED
@@ -49,17 +51,12 @@ def _guessed_kind(quantity: str) -> QuantityKind:
 
 def kind_of(quantity: str) -> QuantityKind:
     """The kind of a standard quantity, or of a `module:function`."""
-    kind = QUANTITY_KINDS.get(quantity)
-    if ":" in quantity:
-        # quantity_of() raises the error for a function that is not found.
-        with suppress(ValueError):
-            kind = getattr(_function("quantity", quantity, QUANTITIES), "kind", None)
-    return kind or _guessed_kind(quantity)
+    return QUANTITY_KINDS.get(quantity) or getattr(report_function(quantity), "kind", None) or _kind_by_name(quantity)
 
 
 def bound_of(declaration: Declaration) -> Function | None:
     """The function of the declared bound, if there is one. Raises ValueError."""
     bound = declaration.bound
     if isinstance(bound, str):
-        return guarded(declaration, bound, _function("bound", bound, BOUNDS)) if bound else None
+        return guarded(declaration, bound, _function(bound, BOUNDS)) if bound else None
     return lambda subject, baseline: bound

@@ -16,15 +16,15 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from prl.study.running.freshness import RecordError
+from prl.measuring.estimates import geometric_mean
+from prl.measuring.ranking import rank
 from prl.report.estimates.estimates import Estimates
 from prl.report.estimates.fastest import settings_of
 from prl.report.estimates.measured import Measured
 from prl.report.estimates.pairing import pairs_of
 from prl.report.records import RecordSet
-from prl.measuring.estimates import geometric_mean
-from prl.measuring.ranking import rank
 from prl.statistics import Estimate
+from prl.study.running.freshness import RecordError
 
 FEWEST_SEEDS = 20
 _EXACTLY_ONE = Estimate(1.0, 1.0, 1.0, 0)

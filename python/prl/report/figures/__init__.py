@@ -1,1 +1,33 @@
-"""What all figures share: their look, and their way into files."""
+"""Figures. A function draws one from estimates, and a page gives it its caption."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+
+@dataclass(frozen=True)
+class Figure:
+    """A figure that is drawn only when a page shows it."""
+
+    name: str  # of its files
+    draw: Callable[[], Any]  # returns a Canvas or a Matplotlib figure, or None if there is nothing to draw
+    caption: str = ""  # a template may give another
+
+    def files(self) -> dict[str, bytes]:
+        """The figure's files by their paths in the report, or none if there is nothing to draw."""
+        # Matplotlib is imported here, so that tables and terminals do not wait for it.
+        from prl.report.figures.canvas import Canvas
+        from prl.report.figures.drawing import saved_forms, style
+
+        with style(self.name):
+            drawn = self.draw()
+            if drawn is None:
+                return {}
+            canvas = drawn if isinstance(drawn, Canvas) else Canvas(drawn, [])
+            for axes in canvas.panels:
+                if not axes.has_data() and not axes.get_xlabel():
+                    axes.remove()  # a grid's last row may have panels to spare
+            forms = saved_forms(canvas.drawing, fit=canvas.fit)
+        return {f"figures/{self.name}.{suffix}": content for suffix, content in forms.items()}

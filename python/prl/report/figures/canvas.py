@@ -3,10 +3,7 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
-from dataclasses import dataclass, replace
-from functools import cache
+from dataclasses import dataclass
 from typing import Any
 
 from matplotlib import pyplot as plt
@@ -15,9 +12,7 @@ from matplotlib.axis import Axis, XAxis
 from matplotlib.figure import Figure as Drawing
 from matplotlib.ticker import FixedLocator, LogLocator, NullLocator
 
-from prl.report.figures.drawing import has_user_size, style, svg_bytes
-from prl.report.figures.user_style import PHONE_INCHES as PHONE_INCHES
-from plots.render.blocks import Figure
+from prl.report.figures.user_style import PHONE_INCHES
 
 WIDE_INCHES = 12.4  # fills the HTML page
 _PHONE_TITLE_LETTERS = 56
@@ -25,9 +20,9 @@ _PHONE_TITLE_LETTERS = 56
 
 @dataclass(frozen=True)
 class Canvas:
-    name: str
     drawing: Drawing
     panels: list[Axes]  # row by row
+    fit: bool = False  # whether the figure keeps to the width that a user's style asks for
 
     def legend(self, columns: int = 3, note: str = "") -> None:
         """Adds one legend below all panels, which has each of their labels once."""
@@ -41,30 +36,15 @@ class Canvas:
             legend.set_title(note)
             legend.get_title().set_fontsize(9)
 
-    def figure(self, caption: str, description: str, fit: bool = False) -> Figure:
-        """Finishes the drawing. With `fit`, the figure keeps to the width that a user's style asks for."""
-        for axes in self.panels:
-            if not axes.has_data() and not axes.get_xlabel():
-                axes.remove()  # a grid's last row may have panels to spare
-        return Figure(self.name, svg_bytes(self.drawing, fit=fit), caption, description)
 
-
-@contextmanager
-def open_canvas(name: str, inches: tuple[float, float], title: str = "", **grid: Any) -> Iterator[Canvas]:
-    """Opens an empty figure. `grid` has the options of Matplotlib's subplots(), such as `ncols` and `sharey`."""
-    with style(name):
-        drawing, panels = plt.subplots(figsize=inches, squeeze=False, layout="constrained", **grid)
-        if inches[0] <= PHONE_INCHES:
-            title = "\n".join(textwrap.fill(line, _PHONE_TITLE_LETTERS) for line in title.splitlines())
-        if title:
-            drawing.suptitle(title, fontsize=10.5)
-        yield Canvas(name, drawing, list(panels.flat))
-
-
-def for_both_widths(draw: Callable[[bool], Figure]) -> Figure:
-    """Returns a figure with one layout for phones and one for wide windows. `draw(True)` draws the wide one."""
-    figure = draw(False)
-    return figure if has_user_size() else replace(figure, wide=cache(lambda: draw(True).svg))
+def new_canvas(inches: tuple[float, float], title: str = "", fit: bool = False, **grid: Any) -> Canvas:
+    """An empty figure. `grid` has the options of Matplotlib's subplots(), such as `ncols` and `sharey`."""
+    drawing, panels = plt.subplots(figsize=inches, squeeze=False, layout="constrained", **grid)
+    if inches[0] <= PHONE_INCHES:
+        title = "\n".join(textwrap.fill(line, _PHONE_TITLE_LETTERS) for line in title.splitlines())
+    if title:
+        drawing.suptitle(title, fontsize=10.5)
+    return Canvas(drawing, list(panels.flat), fit)
 
 
 def plain_ticks(axis: Axis) -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from functools import partial
 from typing import Any
 
 import numpy as np
@@ -13,10 +12,9 @@ from matplotlib.axes import Axes
 from matplotlib.patches import Polygon
 from numpy.typing import ArrayLike
 
-from prl.report.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas, plain_ticks
-from prl.report.figures.drawing import GREY, has_user_size
-from plots.render.blocks import Figure
-from plots.render.cells import says_nothing
+from prl.report.figures.canvas import WIDE_INCHES, Canvas, new_canvas, plain_ticks
+from prl.report.figures.drawing import GREY
+from prl.report.numbers import says_nothing
 from prl.statistics import Estimate
 
 _BEYOND_THE_AXIS = 1e12
@@ -70,41 +68,24 @@ def _draw_line(axes: Axes, line: Line) -> None:
         axes.add_artist(Polygon(shape, color=line.colour, **look))
 
 
-def lines_figure(
-    name: str, title: str, panels: Sequence[Panel], caption: str, description: str, rows: int = 1, narrow: bool = False
-) -> Figure:
-    """The panels of a row share their vertical axis if it has the same label in all of them.
-
-    A `narrow` figure has one column, which fits a phone, unless a window is wide or a style gives it a size.
-    """
-    draw = partial(_draw_panels, name, title, panels, caption, description, rows)
-    if narrow:
-        return for_both_widths(lambda wide: draw(narrow=not wide))
-    return draw(narrow=False)
-
-
-def _draw_panels(
-    name: str, title: str, panels: Sequence[Panel], caption: str, description: str, rows: int, narrow: bool
-) -> Figure:
-    narrow = narrow and not has_user_size()
-    rows = len(panels) if narrow else rows
+def lines_figure(panels: Sequence[Panel], title: str = "", rows: int = 1) -> Canvas:
+    """The panels of a row share their vertical axis if it has the same label in all of them."""
     columns = math.ceil(len(panels) / rows)
     shared = len({panel.settings.get("ylabel") for panel in panels}) == 1
-    inches = (PHONE_INCHES if narrow else min(WIDE_INCHES, 6.2 + 2.1 * columns), 2.4 + 2.2 * rows)
-    sharing = "all" if narrow else "row"
-    with open_canvas(name, inches, title, nrows=rows, ncols=columns, sharey=sharing if shared else False) as canvas:
-        for axes, panel in zip(canvas.panels, panels, strict=False):
-            for line in panel.lines:
-                _draw_line(axes, line)
-            if panel.target is not None:
-                axes.axhline(panel.target, color=GREY, linewidth=1, linestyle="--", label="target")
-        for axes, panel in zip(canvas.panels, panels, strict=False):
-            if not any(np.isfinite(other.dataLim.y0) for other in axes.get_shared_y_axes().get_siblings(axes)):
-                axes.update_datalim([(1, 1)])  # an empty logarithmic axis has no range of its own
-            axes.set(**panel.settings)
-            plain_ticks(axes.xaxis)
-            plain_ticks(axes.yaxis)
-            if shared and axes not in canvas.panels[::columns]:
-                axes.set_ylabel("")
-        canvas.legend(columns=1 if narrow else min(3, columns + 1))
-        return canvas.figure(caption, description)
+    inches = (min(WIDE_INCHES, 6.2 + 2.1 * columns), 2.4 + 2.2 * rows)
+    canvas = new_canvas(inches, title, nrows=rows, ncols=columns, sharey="row" if shared else False)
+    for axes, panel in zip(canvas.panels, panels, strict=False):
+        for line in panel.lines:
+            _draw_line(axes, line)
+        if panel.target is not None:
+            axes.axhline(panel.target, color=GREY, linewidth=1, linestyle="--", label="target")
+    for axes, panel in zip(canvas.panels, panels, strict=False):
+        if not any(np.isfinite(other.dataLim.y0) for other in axes.get_shared_y_axes().get_siblings(axes)):
+            axes.update_datalim([(1, 1)])  # an empty logarithmic axis has no range of its own
+        axes.set(**panel.settings)
+        plain_ticks(axes.xaxis)
+        plain_ticks(axes.yaxis)
+        if shared and axes not in canvas.panels[::columns]:
+            axes.set_ylabel("")
+    canvas.legend(columns=min(3, columns + 1))
+    return canvas

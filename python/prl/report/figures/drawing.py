@@ -68,12 +68,6 @@ _user_style: ContextVar[dict[str, Any] | None] = ContextVar("user_style", defaul
 _with_pdf = ContextVar("with_pdf", default=False)
 
 
-class SvgWithPdf(bytes):
-    """An SVG file that carries the same figure as PDF."""
-
-    pdf: bytes
-
-
 @contextmanager
 def figure_options(user_style: dict[str, Any] | None = None, pdf: bool = False) -> Iterator[None]:
     """For all figures that are drawn inside. `user_style` comes from read_style()."""
@@ -89,7 +83,7 @@ def figure_options(user_style: dict[str, Any] | None = None, pdf: bool = False) 
 @contextmanager
 def style(name: str) -> Iterator[None]:
     """The look of figure `name`, whatever a matplotlibrc says; its ids are hashed with the name, so that they repeat."""
-    # A user's font size is applied by svg_bytes(), and a dollar sign is never the start of a formula.
+    # A user's font size is applied by saved_forms(), and a dollar sign is never the start of a formula.
     fixed = {"svg.hashsalt": name, "font.size": _STYLE["font.size"], "text.parse_math": False}
     with matplotlib.style.context(["default", _STYLE, _user_style.get() or {}, fixed]):
         yield
@@ -138,8 +132,8 @@ def _apply_user_colours(drawing: Drawing, colours: list[Any]) -> None:
     recolour(drawing, list(replacements), list(replacements.values()))
 
 
-def svg_bytes(drawing: Drawing, *, fit: bool = False) -> bytes:
-    """Finishes and closes the drawing. Call it inside style(). With `fit`, it keeps to a style's width."""
+def saved_forms(drawing: Drawing, *, fit: bool = False) -> dict[str, bytes]:
+    """Closes the drawing, and returns its files by suffix. Call it inside style(). With `fit`, it keeps to a style's width."""
     margin = 0.12
     if settings := _user_style.get():
         resize(drawing, settings)
@@ -149,9 +143,8 @@ def svg_bytes(drawing: Drawing, *, fit: bool = False) -> bytes:
         if "axes.prop_cycle" in settings:
             _apply_user_colours(drawing, settings["axes.prop_cycle"].by_key().get("color", []))
     _allow_powers_on_ticks(drawing)
-    svg = compact_svg(_saved(drawing, "svg", {"Date": None}, margin))
+    forms = {"svg": compact_svg(_saved(drawing, "svg", {"Date": None}, margin))}
     if _with_pdf.get():
-        svg = SvgWithPdf(svg)
-        svg.pdf = _saved(drawing, "pdf", {"Creator": "prl", "CreationDate": None}, margin)
+        forms["pdf"] = _saved(drawing, "pdf", {"Creator": "prl", "CreationDate": None}, margin)
     plt.close(drawing)
-    return svg
+    return forms

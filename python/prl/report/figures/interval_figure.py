@@ -12,11 +12,9 @@ import numpy as np
 from matplotlib.axes import Axes
 
 from prl.report.estimates.measured import FAILED_CHECK, faults_of
-from prl.report.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas
+from prl.report.figures.canvas import WIDE_INCHES, Canvas, new_canvas
 from prl.report.figures.drawing import BLACK, GREY, SLATE
-from plots.render.blocks import Figure, Table
-from plots.render.cells import says_nothing, unreached_cell
-from plots.render.formats import Bounds, with_interval
+from prl.report.numbers import is_unreached, number, says_nothing
 from prl.statistics import Estimate
 
 _TICKS = (0.5, 0.75, 1, 1.5, 2, 3, 4, 8, 16, 32, 64)
@@ -25,7 +23,8 @@ _LOWEST = 0.45
 # The letters that fit across the figure.
 _LETTERS = 66
 _BOLD_LETTERS = 56
-_WIDE_COLUMNS = 3
+_MOST_COLUMNS = 3
+_COLUMN_INCHES = 5.6
 
 
 @dataclass(frozen=True)
@@ -37,7 +36,7 @@ class Dot:
 
 
 def _is_drawn(dot: Dot) -> bool:
-    return not (unreached_cell(dot.estimate) or says_nothing(dot.estimate))
+    return not (is_unreached(dot.estimate) or says_nothing(dot.estimate))
 
 
 def _write(axes: Axes, text: str, place: float, letters: int = _LETTERS, side: str = "left", **look: Any) -> float:
@@ -83,7 +82,7 @@ def _draw_group(axes: Axes, heading: str, note: str, dots: Sequence[Dot], place:
     place = _write(axes, note, place, style="italic") + 0.3
     for dot in dots:
         label = f"{dot.label} ({FAILED_CHECK})" if faults_of(dot.estimate) else dot.label
-        figures = with_interval(dot.estimate)
+        figures = str(number(dot.estimate))
         below = _write(axes, label, place, max(20, _LETTERS - len(figures)))
         _write(axes, figures, place, side="right")
         if _is_drawn(dot):
@@ -94,62 +93,35 @@ def _draw_group(axes: Axes, heading: str, note: str, dots: Sequence[Dot], place:
 
 
 def dots_figure(
-    name: str,
     groups: Mapping[tuple[str, str], Sequence[Dot]],
     quantity: str,
-    caption: str,
-    description: str,
     mark: float | None = 1,
     logarithmic: bool = False,
     limits: tuple[float, float] | None = None,
-) -> Figure:
+) -> Canvas:
     """Groups are keyed by a heading and a note, which may be empty. A dotted line stands at `mark`.
 
     With `limits`, the axis ends there, and an arrow marks each interval that continues.
     """
     estimates = [dot.estimate for dots in groups.values() for dot in dots if _is_drawn(dot)]
     axis_label = "\n".join(textwrap.fill(line, _BOLD_LETTERS) for line in quantity.splitlines())
-
-    def draw(wide: bool) -> Figure:
-        columns = min(len(groups), _WIDE_COLUMNS) if wide else 1
-        width = WIDE_INCHES if columns > 1 else PHONE_INCHES
-        with open_canvas(name, (width, 1), ncols=columns, gridspec_kw={"wspace": 0.06}) as canvas:
-            for axes in canvas.panels:
-                if mark is not None:
-                    axes.axvline(mark, color=BLACK, linewidth=1, linestyle=":")
-                    axes.update_datalim([(mark, 0)])
-                _set_scale(axes, estimates, logarithmic)
-                axes.set_xlim(limits)
-            places = dict.fromkeys(canvas.panels, 0.0)
-            for (heading, note), dots in groups.items():
-                shortest = min(places, key=places.__getitem__)
-                places[shortest] = _draw_group(shortest, heading, note, dots, places[shortest])
-            lines = max(places.values())
-            for axes in canvas.panels:
-                axes.set(ylim=(lines - 1, -0.7), yticks=[], xlabel=axis_label)
-                axes.spines["left"].set_visible(False)
-                axes.minorticks_off()
-            canvas.drawing.set_figheight(1.3 + 0.16 * lines)
-            canvas.legend(columns=2 * columns)
-            return canvas.figure(caption, description)
-
-    return for_both_widths(draw) if len(groups) > 1 else draw(False)
-
-
-def labelled_estimates(table: Table) -> list[tuple[str, Estimate]]:
-    """Returns each row's label and estimate from a table with one column of intervals. Leading text is the label."""
-    found = []
-    for row in table.rows:
-        label = ", ".join(map(str, row.cells[: min(table.numeric)]))
-        found += [(label, cell.estimate) for cell in row.cells if isinstance(cell, Bounds)]
-    return found
-
-
-def interval_figure(
-    name: str, quantity: str, estimates: Sequence[tuple[str, Estimate]], mark: float | None = None
-) -> list[Figure]:
-    """Returns a list with one figure of the estimates, or an empty list if there are none."""
-    dots = [Dot(label, estimate) for label, estimate in estimates]
-    axis = f"{quantity}\n(lines show confidence intervals)"
-    caption = f"Dots show the {quantity}, and lines show its interval."
-    return [dots_figure(name, {("", ""): dots}, axis, caption, f"The {quantity}", mark)] if dots else []
+    columns = min(len(groups), _MOST_COLUMNS)
+    canvas = new_canvas((min(WIDE_INCHES, columns * _COLUMN_INCHES), 1), ncols=columns, gridspec_kw={"wspace": 0.06})
+    for axes in canvas.panels:
+        if mark is not None:
+            axes.axvline(mark, color=BLACK, linewidth=1, linestyle=":")
+            axes.update_datalim([(mark, 0)])
+        _set_scale(axes, estimates, logarithmic)
+        axes.set_xlim(limits)
+    places = dict.fromkeys(canvas.panels, 0.0)
+    for (heading, note), dots in groups.items():
+        shortest = min(places, key=places.__getitem__)
+        places[shortest] = _draw_group(shortest, heading, note, dots, places[shortest])
+    lines = max(places.values())
+    for axes in canvas.panels:
+        axes.set(ylim=(lines - 1, -0.7), yticks=[], xlabel=axis_label)
+        axes.spines["left"].set_visible(False)
+        axes.minorticks_off()
+    canvas.drawing.set_figheight(1.3 + 0.16 * lines)
+    canvas.legend(columns=2 * columns)
+    return canvas

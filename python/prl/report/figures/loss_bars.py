@@ -3,22 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from functools import partial
 
 from matplotlib.axes import Axes
 from matplotlib.ticker import MaxNLocator
 
-from prl.study.quantities import LOSS_QUANTITIES
+from prl.losses import LOSS_NAMES
 from prl.report.estimates.losses import LOSS_COMPARISONS, ByComparison, losses_in
 from prl.report.estimates.measured import FAILED_CHECK
-from prl.report.figures.canvas import PHONE_INCHES, WIDE_INCHES, for_both_widths, open_canvas
+from prl.report.figures.canvas import WIDE_INCHES, Canvas, new_canvas
 from prl.report.figures.drawing import BLACK, GREY
 from prl.report.figures.stacked_bars import draw_bars, star_note, starred
-from plots.render.blocks import Figure
-from plots.render.text import literal
-from prl.losses import LOSS_NAMES
+from prl.study.quantities import LOSS_QUANTITIES
 
-_PAST_THE_IDEAL = "A bar passes the ideal if the same work took less time than in the serial run."
 _SPEEDUP = "measured speedup"
 _MEANINGS = {
     "serial": "some threads have nothing to do",
@@ -83,38 +79,20 @@ def _draw_panel(axes: Axes, labels: Sequence[str], bars: Mapping[str, ByComparis
     return max(ends)
 
 
-def loss_figure(
-    name: str, panels: Mapping[str, Mapping[str, ByComparison]], baseline: str, setting: str = "", basis: str = ""
-) -> Figure:
-    """Draws `panels`, which maps each panel's title to its bars by label.
-
-    `setting` goes into the caption. `basis` stands in the drawing, and says whether the costs are emulated.
-    """
-    opening = literal(f"Bars show the speedup over {baseline}, then the overheads up to the ideal. {setting}".strip())
-    draw = partial(_draw_panels, name, panels, basis, f"{opening} {_PAST_THE_IDEAL}")
-    return for_both_widths(draw) if len(panels) > 1 else draw(False)
-
-
-def _draw_panels(
-    name: str, panels: Mapping[str, Mapping[str, ByComparison]], basis: str, caption: str, wide: bool
-) -> Figure:
+def loss_figure(panels: Mapping[str, Mapping[str, ByComparison]], title: str = "") -> Canvas:
+    """Draws `panels`, which maps each panel's title to its bars by label."""
     labels = list(dict.fromkeys(label for bars in panels.values() for label in bars))
     is_single = len(panels) == 1
-    inches = (8.2, 2.6 + 0.28 * len(labels))
-    rows, columns = (1, len(panels)) if wide else (len(panels), 1)
-    if wide:
-        inches = (WIDE_INCHES, 2.8 + 0.28 * len(labels))
-    elif not is_single:
-        inches = (PHONE_INCHES, 3.8 + len(panels) * (0.8 + 0.2 * len(labels)))
-    with open_canvas(name, inches, basis, nrows=rows, ncols=columns, sharex=True, sharey="row") as canvas:
-        longest = 0.0
-        for axes, (title, bars) in zip(canvas.panels, panels.items(), strict=True):
-            longest = max(longest, _draw_panel(axes, labels, bars))
-            axes.set_title(title, fontsize=9.5, loc="left" if is_single else "right")
-            axes.set_yticklabels(labels if is_single else map(starred, labels))
-            axes.tick_params(labelbottom=True)
-        canvas.panels[0].set_xlim(0, 1.05 * longest)
-        for axes, bars in zip(canvas.panels, panels.values(), strict=True):
-            _write_speedups(axes, labels, bars, _ROOM_IN_ONE_PANEL if is_single else _ROOM_IN_SEVERAL)
-        canvas.legend(columns=2 if is_single else columns, note="" if is_single else star_note(labels))
-        return canvas.figure(caption, "Bars of each speedup and its overheads.", fit=is_single)
+    inches = (8.2 if is_single else WIDE_INCHES, 2.8 + 0.28 * len(labels))
+    canvas = new_canvas(inches, title, fit=is_single, ncols=len(panels), sharex=True, sharey="row")
+    longest = 0.0
+    for axes, (heading, bars) in zip(canvas.panels, panels.items(), strict=True):
+        longest = max(longest, _draw_panel(axes, labels, bars))
+        axes.set_title(heading, fontsize=9.5, loc="left" if is_single else "right")
+        axes.set_yticklabels(labels if is_single else map(starred, labels))
+        axes.tick_params(labelbottom=True)
+    canvas.panels[0].set_xlim(0, 1.05 * longest)
+    for axes, bars in zip(canvas.panels, panels.values(), strict=True):
+        _write_speedups(axes, labels, bars, _ROOM_IN_ONE_PANEL if is_single else _ROOM_IN_SEVERAL)
+    canvas.legend(columns=2 if is_single else len(panels), note="" if is_single else star_note(labels))
+    return canvas

@@ -5,25 +5,22 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
-from functools import cache
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
+from prl.report.records.archive import records_in, unpacked
+from prl.report.records.migrate import migrated
+from prl.report.records.stored_studies import studies_in
 from prl.study.costs import calibration
 from prl.study.machine import gpu
-from prl.study.planning.study import built_in_studies
+from prl.study.planning.comparison import Declaration
+from prl.study.planning.study import Study
 from prl.study.problem.modes import MOSTLY
 from prl.study.running.earlier_plan import origin_of, with_stale_calibrations
 from prl.study.running.freshness import RecordError, read_json, read_measurement
-from prl.report.records.archive import records_in, unpacked
-from prl.report.records.method import Method
 
 Record = dict[str, Any]
-
-
-@cache
-def _studies_by_family() -> dict[str, str]:
-    return {cell.name.partition(".")[0]: study.name for study in built_in_studies().values() for cell in study.cells}
 
 
 @dataclass(frozen=True)
@@ -33,9 +30,19 @@ class RecordSet:
     runs: dict[str, dict[int, Record]]  # by cell's full name, then by launch or seed
     missing: dict[str, str]  # by cell that is not in `runs`: why
     optimum: dict[str, Any] | None
+    studies: dict[str, Study]  # by name, in the order of their pages
     gpu_kernels: dict[str, Any] | None = None  # what experiments/gpu.sh has left
-    method: Method = Method()
+    folder: Path = Path()  # that holds the files, while the results are open
     stale: dict[str, str] = field(default_factory=dict)  # by cell whose records are an earlier plan's: the reason
+
+    @cached_property
+    def estimated(self) -> dict[str, Any]:
+        """The estimates that have been computed from these records."""
+        return {}
+
+    @cached_property
+    def comparisons(self) -> list[Declaration]:
+        return [declaration for study in self.studies.values() for declaration in study.comparisons]
 
     @property
     def profile(self) -> dict[str, Any]:
@@ -51,9 +58,7 @@ class RecordSet:
         return cells.get(name)
 
     def study_of(self, cell: str) -> str:
-        """Plans of the first release name no studies."""
-        family = cell.partition(".")[0]
-        return str((self.cell(cell) or {}).get("study") or _studies_by_family().get(family, family))
+        return str(self.plan["cells"][cell]["study"])
 
     def without_stale(self) -> RecordSet:
         runs = {cell: of_cell for cell, of_cell in self.runs.items() if cell not in self.stale}
@@ -136,7 +141,7 @@ def load_records(folder: Path, read: Callable[[Path, str], Record] = read_measur
 def _load_folder(folder: Path, read: Callable[[Path, str], Record]) -> RecordSet:
     if not (folder / "plan.json").is_file():
         raise RecordError(f"{folder}/plan.json is missing: no records there; run `make reproduce` first")
-    plan = with_stale_calibrations(read_json(folder / "plan.json", "plan"))
+    plan = with_stale_calibrations(migrated(read_json(folder / "plan.json", "plan")))
     runs: dict[str, dict[int, Record]] = {}
     for run in plan["runs"]:
         path = folder / run["record"]
@@ -155,6 +160,7 @@ def _load_folder(folder: Path, read: Callable[[Path, str], Record]) -> RecordSet
         runs=whole,
         missing=_missing_reasons(plan, set(whole), failed),
         optimum=_read_optimum(folder, plan),
+        studies=studies_in(plan),
         gpu_kernels=gpu.read_kernels(folder),
         stale={cell: reason for cell, reason in _stale_reasons(plan).items() if cell in whole},
     )

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from prl.study.running.expected_digests import WITH_FUSED_MULTIPLY_ADD
-from prl.report.records import Record, RecordSet
 from prl.records import COMMAND
+from prl.report.records import Record, RecordSet
+from prl.study.running.expected_digests import WITH_FUSED_MULTIPLY_ADD
 
 _OTHER_PROGRAMS = ("subject", COMMAND)
 # The settings that a profile, a time budget or the number of cores can change.

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from functools import cache
-from pathlib import Path
 
-from prl.study.running.freshness import RecordError
 from prl.report.records import RecordSet, load_records
+from prl.study.running.freshness import RecordError
 from prl.suite import SUITE
 
 STORED = SUITE / "results" / "reference"

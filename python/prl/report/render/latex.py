@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import re
 import textwrap
 
-from plots.render.blocks import Row, Table
-from plots.render.footnote import with_footnote
-from prl.report.render.latex_text import inline
-from plots.render.text import plain
-from plots.verdicts import Verdict
+from prl.report.render.html import unbroken
+from prl.report.render.latex_text import escaped
+from prl.report.render.markdown import one_line
+from prl.report.tables import Table, layout_of
 
 # Widths are counted in characters. The text of a one-column paper takes about this many in a small font.
 _PAGE_WIDTH = 90
@@ -17,17 +15,10 @@ _COLUMN_GAP = 2
 _NARROWEST_TEXT = 16
 _EM_PER_CHARACTER = 0.52
 _LINES_PER_FLOAT = 42
-_INTERVAL = re.compile(r"\[[^\[\],]*\d[^\[\]]{0,28}\]( %)?|\d %|> \d")
 _NO_BREAK = "\N{NO-BREAK SPACE}"
 
 
-def _text(cell: str | Verdict) -> str:
-    """A line may break before an interval, but not inside it."""
-    text = cell.short() if isinstance(cell, Verdict) else cell
-    return _INTERVAL.sub(lambda found: found[0].replace(" ", _NO_BREAK), text)
-
-
-def _widths(columns: list[list[str]], numeric: frozenset[int]) -> list[int]:
+def _widths(columns: list[list[str]], numeric: list[bool]) -> list[int]:
     """Returns the widths of columns whose first entries are headings. Headings wrap first, then the widest columns."""
     widths = [max(map(len, column)) for column in columns]
     room = _PAGE_WIDTH - _COLUMN_GAP * len(columns)
@@ -37,7 +28,7 @@ def _widths(columns: list[list[str]], numeric: frozenset[int]) -> list[int]:
         longest_word = max(len(word) for text in (heading, *cells) for word in text.split(" "))
         longest_cell = max([longest_word, *map(len, cells)])
         whole_cells.append(longest_cell)
-        is_prose = index not in numeric or longest_cell > 2 * _NARROWEST_TEXT
+        is_prose = not numeric[index] or longest_cell > 2 * _NARROWEST_TEXT
         whole_words.append(max(longest_word, _NARROWEST_TEXT) if is_prose else longest_word)
     for least in (whole_cells, whole_words):
         while sum(widths) > room:
@@ -55,64 +46,62 @@ def _column_type(column: list[str], width: int, numeric: bool) -> str:
     return rf">{{{alignment}\arraybackslash}}p{{{(width + 1) * _EM_PER_CHARACTER:.1f}em}}"
 
 
-def _height(row: Row, widths: list[int]) -> int:
-    wrapped = (textwrap.wrap(plain(_text(cell)), width or 1) for cell, width in zip(row.cells, widths, strict=False))
-    return max([1, *map(len, wrapped)])
+def _height(cells: list[str], widths: list[int]) -> int:
+    return max([1, *(len(textwrap.wrap(cell, width or 1)) for cell, width in zip(cells, widths, strict=True))])
 
 
-def _pages(table: Table, widths: list[int]) -> list[list[Row]]:
-    room = _LINES_PER_FLOAT - _height(Row(table.columns), widths) - len(table.title) // _PAGE_WIDTH
-    pages: list[list[Row]] = [[]]
+def _pages(rows: list[list[str]], widths: list[int], room: int) -> list[list[int]]:
+    """The indices of the rows in each float, which has `room` for so many lines."""
+    pages: list[list[int]] = [[]]
     used = 0
-    for row in table.rows:
+    for index, row in enumerate(rows):
         height = _height(row, widths)
         if used and used + height > room:
             pages.append([])
             used = 0
-        pages[-1].append(row)
+        pages[-1].append(index)
         used += height
     return pages
 
 
-def _line(row: Row, columns: int) -> str:
-    cells = [inline(_text(cell)).replace(_NO_BREAK, "~") for cell in row.cells[:columns]]
-    if row.strong:
+def _line(texts: list[str], is_strong: bool = False) -> str:
+    cells = [escaped(text).replace(_NO_BREAK, "~") for text in texts]
+    if is_strong:
         cells[0] = rf"\textbf{{{cells[0]}}}"
     return " & ".join(cells) + r" \\"
 
 
-def render_latex(table: Table, label: str) -> str:
+def table_latex(table: Table, label: str) -> str:
     r"""A file for \input. A paper refers to the table as \ref{tab:LABEL}."""
-    table, footnote = with_footnote(table)
-    header = Row(table.columns)
-    columns: list[list[str]] = [[] for _ in table.columns]
-    for row in (header, *table.rows):
-        for column, cell in zip(columns, row.cells, strict=False):
-            column.append(plain(_text(cell)))
-    widths = _widths(columns, table.numeric)
-    types = [_column_type(column, widths[index], index in table.numeric) for index, column in enumerate(columns)]
+    layout = layout_of(table)
+    header, *rows = ([unbroken(one_line(cell)) for cell in row] for row in (layout.headings, *layout.rows))
+    columns = [list(column) for column in zip(header, *rows, strict=True)]
+    widths = _widths(columns, layout.flush_right)
+    types = map(_column_type, columns, widths, layout.flush_right)
+    tabular = rf"\begin{{tabular}}{{@{{}}{' '.join(types)}@{{}}}}"
     lines = [r"% The preamble needs \usepackage{array,booktabs,graphicx}."]
-    caption = rf"\caption{{{inline(table.title)}}}\label{{tab:{label}}}"
+    caption = rf"\caption{{{escaped(one_line(table.title))}}}\label{{tab:{label}}}"
     # In a paper with two columns, the starred float spans both.
     is_wide = sum(widths) + _COLUMN_GAP * len(widths) > 0.6 * _PAGE_WIDTH
     environment = "table*" if is_wide else "table"
-    for rows in _pages(table, widths):
+    room = _LINES_PER_FLOAT - _height(header, widths) - len(table.title) // _PAGE_WIDTH
+    for page in _pages(rows, widths, room):
         lines += [
             rf"\begin{{{environment}}}",
             r"\centering",
             caption,
             r"\smallskip\small\setlength{\tabcolsep}{4pt}",
             r"\resizebox{\ifdim\width>\linewidth\linewidth\else\width\fi}{!}{%",
-            rf"\begin{{tabular}}{{@{{}}{' '.join(types)}@{{}}}}",
+            tabular,
             r"\toprule",
-            _line(header, len(columns)),
+            _line(header),
             r"\midrule",
-            *(_line(row, len(columns)) for row in rows),
+            *(_line(rows[index], layout.strong[index]) for index in page),
             r"\bottomrule",
             r"\end{tabular}}",
         ]
-        if footnote:
-            lines.append(rf"\par\smallskip {inline(footnote)}")
+        if layout.notes:
+            lines.append(rf"\par\smallskip {escaped(one_line(' '.join(layout.notes)))}")
         lines.append(rf"\end{{{environment}}}")
         caption = r"\tablename~\thetable, continued\par"
     return "\n".join(lines) + "\n"

@@ -1,4 +1,4 @@
-"""Inline text as LaTeX. No character is markup, and none needs a package or a particular font encoding.
+"""Text as LaTeX. No character is markup, and none needs a package or a particular font encoding.
 
 pdfLaTeX sets Latin letters and common mathematical symbols, and shows other characters as code points, such as
 [U+73AF]. XeLaTeX and LuaLaTeX get those characters unchanged.
@@ -8,8 +8,6 @@ from __future__ import annotations
 
 import re
 import unicodedata
-
-from plots.render.text import spans
 
 _MATH = {
     "<": "<", ">": ">", "|": "|", "\\": r"\backslash", "{": r"\{", "}": r"\}", "~": r"\sim",
@@ -51,13 +49,8 @@ def _character(character: str) -> str:
 
 
 def escaped(text: str) -> str:
-    """LaTeX for text that has no inline markup."""
+    """LaTeX that shows the text as it is."""
     text = _MINUS.sub("\N{MINUS SIGN}", unicodedata.normalize("NFC", text))
     latex = _LIGATURE.sub(r"\1{}", "".join(map(_character, text)))
     # After the end of a row or a rule, LaTeX would read these as an argument.
     return "{}" + latex if latex.lstrip().startswith(("[", "*")) else latex
-
-
-def inline(text: str) -> str:
-    forms = {"text": "{}", "code": r"\texttt{{{}}}", "bold": r"\textbf{{{}}}"}
-    return "".join(forms[style].format(escaped(part)) for style, part in spans(text))

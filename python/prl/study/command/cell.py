@@ -11,7 +11,7 @@ from fractions import Fraction
 from pathlib import PurePath
 from typing import Any
 
-from prl.study.planning.configuration import PLACEHOLDER, fill
+from prl.study.planning.placeholders import PLACEHOLDER, fill
 from prl.study.planning.study_file import COMMAND_KEYS, check_names, nearest_name
 
 # Python's option -P keeps a user's own folder `experiments` from hiding the suite's package.

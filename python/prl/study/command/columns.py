@@ -9,9 +9,9 @@ from collections.abc import Sequence
 from itertools import accumulate, pairwise
 from typing import NamedTuple
 
+from prl.records import UNKNOWN_UNIT
 from prl.study.command.reports import KNOWN, Point, Reports, interpolated, number_in
 from prl.study.command.table_text import TOTALS, Row, Table
-from prl.records import UNKNOWN_UNIT
 
 _PFRL_COLUMNS = ["steps", "episodes", "elapsed", "mean", "median"]
 _CLOCK = re.compile(r"(?i)(\w+/)?(seconds|(wall_|total_|elapsed_)?time|(time_)?elapsed|CumTime \(s\)|time_total_s)")

@@ -29,8 +29,8 @@ from collections.abc import Sequence
 from itertools import pairwise
 from statistics import fmean, median
 
-from prl.study.command.reports import EPISODE_TAG, KNOWN, MONITOR_TAG, STATED, Point, Reports, printable
 from prl.records import REPEATED_COUNTS, UNKNOWN_UNIT, Record, has_unit, return_key
+from prl.study.command.reports import EPISODE_TAG, KNOWN, MONITOR_TAG, STATED, Point, Reports, printable
 
 _AVERAGED_EPISODES = 100  # as in Stable-Baselines3 and Sample Factory
 _OF_SINGLE_EPISODES = (EPISODE_TAG, MONITOR_TAG)

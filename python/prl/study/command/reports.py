@@ -18,8 +18,8 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from prl.study.planning.configuration import whole_number
 from prl.records import UNKNOWN_UNIT
+from prl.study.planning.configuration import whole_number
 
 KNOWN = "known"  # the log's format defines the unit of its steps
 STATED = "stated"  # the user gave the unit

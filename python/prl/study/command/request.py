@@ -11,6 +11,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from prl.advice.problem import Budget
+from prl.measuring.estimates import FEWEST
+from prl.records import COMMAND
+from prl.redaction import OMITTED, Redaction, rewritten, rewritten_study
 from prl.study.command.cell import check_reading, check_spelling, has_workers, split_command
 from prl.study.machine.build import Build
 from prl.study.planning.cells import REPLICATES
@@ -19,10 +23,6 @@ from prl.study.problem.design import REPORT_SECONDS
 from prl.study.problem.request import with_request
 from prl.study.problem.study_text import Group, Options, study_text, words_of
 from prl.study.running.freshness import RecordError, read_json, read_measurement
-from prl.advice.problem import Budget
-from prl.measuring.estimates import FEWEST
-from prl.records import COMMAND
-from prl.redaction import OMITTED, Redaction, rewritten, rewritten_study
 
 _PLANNED_SHARE = 0.95
 # Stopping a run and reading its logs can take this long, but get at most this share of a short budget.

@@ -14,6 +14,10 @@ import tempfile
 from functools import partial
 from pathlib import Path
 
+from prl.launcher import stop_by_signals
+from prl.output_file import replace_file
+from prl.records import COMMAND, Record
+from prl.redaction import redacted_message, secrets_in, without_words
 from prl.study.command.cell import steps_factor
 from prl.study.command.printed import PrintedTables, add_matches
 from prl.study.command.process import TRACEBACK, Launch
@@ -22,12 +26,8 @@ from prl.study.command.progress_files import ProgressFiles
 from prl.study.command.reports import Reports, printable, read_events, text_lines
 from prl.study.command.sources import Reader, best_source, settle_unit
 from prl.study.machine.build import BuildError, describe_build
-from prl.study.planning.configuration import fill
+from prl.study.planning.placeholders import fill
 from prl.study.running.freshness import SCHEMA_VERSION, write_json
-from prl.launcher import stop_by_signals
-from prl.output_file import replace_file
-from prl.records import COMMAND, Record
-from prl.redaction import redacted_message, secrets_in, without_words
 
 _RUN_SECONDS = 600.0
 _MOST_CHARACTERS = 300

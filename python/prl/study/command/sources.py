@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterable, Sequence
 from itertools import chain
 from statistics import fmean, median_high
 
-from prl.study.command.reports import KNOWN, SB3_STEPS, STATED, Point, Reports
 from prl.records import REPEATED_COUNTS, UNKNOWN_UNIT
+from prl.study.command.reports import KNOWN, SB3_STEPS, STATED, Point, Reports
 
 Reader = Callable[[], Iterable[Reports | None]]
 _RETURN_LIKE = re.compile("(?i)return|rew|score")

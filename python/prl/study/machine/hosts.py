@@ -13,9 +13,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from prl.study.machine.build import Build
 from prl.launcher import ONE_HOST_SETTINGS, Child
 from prl.mpi_launcher import HostRanks, launcher_of, missing_open_mpi
+from prl.study.machine.build import Build
 
 _CHECK_SECONDS = 120.0
 _SLOTS = re.compile(r"slots|cpu|count")

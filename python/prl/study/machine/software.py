@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from importlib.util import find_spec
 from pathlib import Path
 
-from prl.study.machine.build import Build
 from prl.modes import INTERPRETER_BYTES
 from prl.mpi_launcher import launcher_of, missing_open_mpi
+from prl.study.machine.build import Build
 
 # Each Ray actor imports PyTorch. Sixteen of them need close to 5 GB, with the driver and Ray's own processes.
 _ACTOR_BYTES = 0.27e9

@@ -7,21 +7,14 @@ from collections.abc import Iterable, Sequence
 from dataclasses import fields
 from typing import Any
 
-from prl.study.command.cell import PROGRAM, command_options
-from prl.study.costs.calibration import StepCosts
-from prl.study.planning.configuration import (
-    ALL_HOSTS,
-    PLACEHOLDER,
-    REPEATED_OPTIONS,
-    SHOWN,
-    STOPWATCH,
-    Configuration,
-    whole_number,
-)
-from prl.study.planning.study_file import Table, check_names, listed, option_text, split_cell
-from prl.study.planning.worker_counts import sweep_sizes
 from prl.modes import TABULAR
 from prl.records import COMMAND
+from prl.study.command.cell import PROGRAM, command_options
+from prl.study.costs.calibration import StepCosts
+from prl.study.planning.configuration import ALL_HOSTS, REPEATED_OPTIONS, SHOWN, STOPWATCH, Configuration, whole_number
+from prl.study.planning.placeholders import PLACEHOLDER
+from prl.study.planning.study_file import Table, check_names, listed, option_text, split_cell
+from prl.study.planning.worker_counts import sweep_sizes
 
 REPLICATES = 6
 _MOST_COPIES = 256
@@ -41,7 +34,7 @@ _AGREEMENTS = ("none", "all-reduce", "hogwild", "server", "gossip")  # for algor
 
 
 def prefix_of(study: str, group: str, content: Table) -> str:
-    return str(content.get("prefix", f"{study}.{group}-"))
+    return str(content.get("prefix", f"{study}.{group}-")).replace("{study}", study)
 
 
 def _training_options(name: str, given: dict[str, Any]) -> dict[str, str]:

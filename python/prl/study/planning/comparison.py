@@ -16,9 +16,9 @@ from functools import cache
 from typing import Any
 
 from prl.study.kinds import SUCCESS
-from prl.study.quantities import BOUNDS, COPIES_QUANTITIES, LOSS_QUANTITIES, QUANTITIES, QUANTITY_KINDS
-from prl.study.planning.configuration import fill
+from prl.study.planning.placeholders import fill
 from prl.study.planning.size_limit import MOST_COMPARISONS, MOST_TABLE_ENTRIES, check_count
+from prl.study.quantities import BOUNDS, COPIES_QUANTITIES, LOSS_QUANTITIES, QUANTITIES, QUANTITY_KINDS
 
 # The first estimator of each list is the default.
 ESTIMATORS_WITHOUT_BASELINE = (
@@ -235,7 +235,7 @@ def declarations_of(study: str, entry: Mapping[str, Any]) -> list[Declaration]:
     if "mode" in differs:
         differs.remove("mode")
         differs += MODE_OPTIONS
-    prefix = entry.get("prefix", f"{study}.")
+    prefix = entry.get("prefix", "{study}.").replace("{study}", study)
     for_each = entry.get("for_each", {})
     optional = {
         key: entry[key]

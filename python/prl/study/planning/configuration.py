@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-import importlib
 import re
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass
 from decimal import Decimal
 from typing import Any
 
+from prl.records import COMMAND
 from prl.study.costs.calibration import StepCosts
+from prl.study.functions import planning_function
 from prl.study.machine.build import Build
 from prl.study.machine.software import missing_software
+from prl.study.planning.placeholders import fill
 from prl.study.planning.worker_counts import one_for_each_core, two_and_largest_divisor, worker_counts
-from prl.records import COMMAND
 
 Amounts = Mapping[str, Any]
 LENGTHS = ("steps", "rounds", "trials")
@@ -22,26 +23,7 @@ REPEATED_OPTIONS = (REPEATED, "network-arg")  # these options are passed once fo
 SHOWN = ("speedup", "convergence", "communication")
 STOPWATCH = "stopwatch"  # the value of `shows` that times whole trainings, from launch to a target return
 ALL_HOSTS = 0
-PLACEHOLDER = re.compile(r"\{(?:(?P<factor>\d+) ?\* ?)?(?P<name>\w+)\}")
 _FACTORS = {"": 1, "k": 10**3, "m": 10**6, "g": 10**9}
-
-
-def named_function(name: str) -> Any:
-    """The function that `module:function` names."""
-    module, _, function = name.partition(":")
-    return getattr(importlib.import_module(module), function)
-
-
-def fill(text: str, values: Amounts) -> str:
-    """Replaces each {name} or {4*name} that `values` has. Other braces stay, since an option may hold JSON."""
-
-    def filled(found: re.Match[str]) -> str:
-        if found["name"] not in values:
-            return found[0]
-        value = values[found["name"]]
-        return str(int(found["factor"]) * int(value) if found["factor"] else value)
-
-    return PLACEHOLDER.sub(filled, text)
 
 
 def whole_number(text: str) -> int | None:
@@ -190,7 +172,7 @@ class Configuration:
         if self.only_with_gpu and build.cuda_reason:
             return build.cuda_reason
         if self.unavailable:
-            return str(named_function(self.unavailable)(build, dict(self.options)))
+            return str(planning_function(self.unavailable)(build, dict(self.options)))
         if self.learns_on_gpu and not self.program and build.cuda_reason and not build.gpus:
             return build.cuda_reason
         return "" if self.program else build.reason_refused(dict(self.options))

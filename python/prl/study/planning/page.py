@@ -1,13 +1,20 @@
-"""What a built-in study's file says of its page, under [page]. experiments/studies/README.md has the keys."""
+"""What a study's file says of its page: the keys of [page] and of [[figure]]. docs/writing-a-study.md has them."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
-from fnmatch import fnmatchcase
+from dataclasses import dataclass, field
 from typing import Any
 
-MOST_FINDINGS = 3
+
+@dataclass(frozen=True)
+class Drawn:
+    """A figure or a whole table that a function makes. The function gets the study's results and the `arguments`."""
+
+    id: str
+    function: str
+    text: str  # a figure's caption, or a table's title
+    arguments: Mapping[str, Any] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -16,31 +23,33 @@ class Fold:
 
     title: str
     text: str = ""
-    criteria: Sequence[str] = ()  # the ids of experiments whose criterion it states
-    shows: Sequence[str] = ()  # the ids of tables and the names of figures
+    shows: Sequence[str] = ()  # the ids of tables and figures
 
 
 @dataclass(frozen=True)
-class Outline:
-    question: str = ""
+class Page:
     findings: Sequence[str] = ()
-    figure: str = ""
-    table: str = ""
+    shows: Sequence[str] = ()  # the ids of the tables and figures that are not collapsed
     method: Sequence[str] = ()
     folds: Sequence[Fold] = ()
-    omits: Sequence[str] = ()  # patterns of the standard tables and figures that are saved but not shown
-    also_open: Sequence[str] = ()  # the further tables and figures that are not collapsed
-
-    def omitted(self, name: str) -> bool:
-        return any(fnmatchcase(name, pattern) for pattern in self.omits)
+    template: str = ""  # a further part of the page, in plots/templates/studies/
 
 
-def outline_of(data: Mapping[str, Any]) -> Outline | None:
-    """The outline in a study's parsed file, or None if it has no [page]. Raises ValueError."""
+def page_of(data: Mapping[str, Any]) -> Page | None:
+    """The [page] of a study's parsed file, or None if it has none."""
     if "page" not in data:
         return None
-    keys = dict(data["page"])
-    if len(keys.get("findings", ())) > MOST_FINDINGS:
-        raise ValueError(f"page.findings: a page has at most {MOST_FINDINGS} sentences with figures")
-    folds = tuple(Fold(**entry) for entry in keys.pop("fold", ()))
-    return Outline(question=data.get("question", ""), folds=folds, **keys)
+    keys = data["page"]
+    folds = [Fold(entry["title"], entry.get("text", ""), entry.get("shows", ())) for entry in keys.get("fold", ())]
+    return Page(
+        keys.get("findings", ()), keys.get("shows", ()), keys.get("method", ()), folds, keys.get("template", "")
+    )
+
+
+def drawn_of(entries: Sequence[Mapping[str, Any]], text_key: str) -> tuple[Drawn, ...]:
+    """Those of the [[figure]] or [[table]] entries that name a function."""
+    return tuple(
+        Drawn(entry["id"], entry["function"], entry[text_key], entry.get("arguments", {}))
+        for entry in entries
+        if "function" in entry
+    )

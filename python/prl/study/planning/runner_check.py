@@ -12,20 +12,21 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from prl.study.costs.calibration import StepCosts
-from prl.study.machine.build import Build
-from prl.study.planning.cells import place_of
-from prl.study.planning.configuration import fill, whole_number
-from prl.study.planning.profile import Profile
-from prl.study.planning.runs import Run
-from prl.study.planning.study import Study, StudyCell
-from prl.study.planning.study_file import CELL_KEYS, nearest_name
-from prl.study.running.progress import warn
 from prl.advice.problem import Problem
 from prl.errors import Error
 from prl.modes import MODES, PLACES, TABULAR
 from prl.options import given, name_of
 from prl.records import Record
+from prl.study.costs.calibration import StepCosts
+from prl.study.machine.build import Build
+from prl.study.planning.cells import place_of
+from prl.study.planning.configuration import whole_number
+from prl.study.planning.placeholders import fill
+from prl.study.planning.profile import Profile
+from prl.study.planning.runs import Run
+from prl.study.planning.study import Study, StudyCell
+from prl.study.planning.study_file import CELL_KEYS, nearest_name
+from prl.study.running.progress import warn
 
 EVALUATIONS = 25  # the number of evaluations in a learning curve
 EVALUATION_EPISODES = 8

@@ -12,7 +12,8 @@ from typing import Any, Protocol, TypeVar
 from prl.study.machine.build import Build
 from prl.study.machine.hosts import Host
 from prl.study.running.freshness import SCHEMA_VERSION, record_name
-from prl.study.planning.configuration import Configuration, fill
+from prl.study.planning.configuration import Configuration
+from prl.study.planning.placeholders import fill
 from prl.study.planning.profile import Profile
 from prl.measuring.series import order_of_pass
 from prl.modes import TABULAR

@@ -7,9 +7,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from prl.study.quantities import COMMAND_QUANTITIES, COPIES_QUANTITIES, LOSS_QUANTITIES, TRAFFIC_KINDS
 from prl.study.planning.comparison import MODE_OPTIONS, Declaration
-from prl.study.planning.configuration import STOPWATCH, Configuration, fill
+from prl.study.planning.configuration import STOPWATCH, Configuration
+from prl.study.planning.placeholders import fill
+from prl.study.quantities import COMMAND_QUANTITIES, COPIES_QUANTITIES, LOSS_QUANTITIES, TRAFFIC_KINDS
 
 # These options say where and when the work is done. Any other option may change the work itself.
 PLACING_OPTIONS = frozenset({*MODE_OPTIONS, "schedule", "threads-per-worker", "all-reduce", "broadcast", "device"})

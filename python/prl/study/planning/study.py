@@ -12,7 +12,6 @@ import math
 import re
 import tomllib
 from collections import Counter
-from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
@@ -23,14 +22,14 @@ from prl.study.machine.hosts import Host
 from prl.study.planning.cells import check_design, check_placeholders, configurations_of, prefix_of
 from prl.study.costs.calibration import StepCosts
 from prl.study.planning.comparison import Declaration, load_comparisons
-from prl.study.planning.configuration import ALL_HOSTS, Amounts, Configuration, fill, named_function
-from prl.study.definitions import Experiment, experiment_of
+from prl.study.planning.configuration import ALL_HOSTS, Amounts, Configuration
+from prl.study.planning.placeholders import fill
 from prl.study.running.freshness import digest_of_sources
 from prl.study.running.inputs import Inputs
 from prl.study.planning.runs import Comparison, Run, Stage, interleave, planned_run
 from prl.study.planning.omitted_values import check_complete, restored
-from prl.study.planning.own_functions import functions_of, import_functions, permitted_table
-from prl.study.planning.page import Outline, outline_of
+from prl.study.functions import check_parameters, functions_of, import_functions, planning_function
+from prl.study.planning.page import Drawn, Page, drawn_of, page_of
 from prl.study.planning.profile import Profile, load_profile, profile_names
 from prl.study.planning.size_limit import check_size
 from prl.study.planning.standard_comparisons import standard_comparisons
@@ -44,7 +43,6 @@ from prl.options import name_of
 from prl.suite import SUITE
 
 FOLDER = SUITE / "experiments" / "studies"
-EARLIER_FOLDER = SUITE / "experiments" / "released"
 _LAST = 1000  # the order of a study that gives none
 # For the groups of a study from outside the tree.
 _OUTSIDE_DEFAULTS = {"timed": True, "hosts": "all", "first_seed": 1}
@@ -71,7 +69,6 @@ class Study:
     order: int  # of its runs, and of its page in the report
     amounts: dict[str, dict[str, int]]  # by profile
     cells: tuple[StudyCell, ...]
-    experiments: tuple[Experiment, ...]
     tables: tuple[str, ...]  # ids of those that have a measured row in every profile that runs their cells
     amounts_function: str = ""  # module:function that takes the amounts from a Profile
     headline: bool = False  # the report is written as soon as this study is measured
@@ -87,26 +84,34 @@ class Study:
     hosts: tuple[Host, ...] = ()  # that its MPI cells may span
     refused: dict[str, str] = field(default_factory=dict)  # by cell: why the runner does not take its options
     views: tuple[DeclaredTable, ...] = ()  # the tables that its file declares
-    outline: Outline | None = None
+    function_tables: tuple[Drawn, ...] = ()
+    figures: tuple[Drawn, ...] = ()
+    derived: str = ""  # the module:function that yields the estimates which no comparison can express
+    question: str = ""
+    page: Page | None = None
+    parameters: dict[str, Any] = field(default_factory=dict)  # values that its tables and figures share
+    claims: dict[str, Any] = field(default_factory=dict)  # its own claims by id, as its file has them
     from_mode_lists: frozenset[str] = frozenset()  # the names of the cells that a group's key `modes` has added
     serves_claims: dict[str, bool] = field(default_factory=dict)  # by group, where the file says so
     uses: tuple[str, ...] = ()  # the groups of other studies whose runs its page shows, as STUDY.GROUP
 
-    def experiment(self, name: str) -> Experiment:
-        return next(experiment for experiment in self.experiments if experiment.id == name)
-
     @property
-    def by_id(self) -> dict[str, Experiment]:
-        return {experiment.id: experiment for experiment in self.experiments}
-
-    @property
-    def declared_with_functions(self) -> list[Declaration]:
-        """The declarations of its comparisons and columns that name a module:function."""
+    def declarations(self) -> list[Declaration]:
+        """Its comparisons, and the estimates that its tables' columns declare."""
         of_columns = [column.declaration for view in self.views for column in view.columns if column.declaration]
-        return [declaration for declaration in (*self.comparisons, *of_columns) if functions_of(declaration)]
+        return [*self.comparisons, *of_columns]
+
+    @property
+    def functions(self) -> list[str]:
+        """Each module:function that its estimates, tables and figures need."""
+        names = [name for declaration in self.declarations for name in functions_of(declaration).values()]
+        names += [view.rows for view in self.views if isinstance(view.rows, str)]
+        names += [column.function for view in self.views for column in view.columns]
+        names += [drawn.function for drawn in (*self.function_tables, *self.figures)]
+        return list(dict.fromkeys(filter(None, [*names, self.derived])))
 
     def amounts_of(self, profile: Profile) -> Amounts:
-        own = named_function(self.amounts_function)(profile) if self.amounts_function else self.amounts.get(profile.name, {})
+        own = planning_function(self.amounts_function)(profile) if self.amounts_function else self.amounts.get(profile.name, {})
         return {**own, "seed_offset": profile.seed_offset}
 
     def cells_on(self, build: Build) -> list[StudyCell]:
@@ -241,11 +246,6 @@ def cells_of(study: str, groups: dict[str, Any]) -> tuple[StudyCell, ...]:
     return tuple(StudyCell(**vars(cell)) for cell in configurations_of(study, groups))
 
 
-def has_module(name: str) -> bool:
-    path = SUITE / "plots" / "studies" / name
-    return (path / "__init__.py").is_file() or path.with_name(f"{name}.py").is_file()
-
-
 def _corrects_lag(options: dict[str, Any]) -> bool:
     """Whether the listed overlapped modes get a correction. A file of options is left to decide that itself."""
     named = {name_of(f"--{name}".replace("_", "-")): str(value).lower() for name, value in options.items()}
@@ -322,58 +322,23 @@ def _declared(
     for view in views if outside else ():
         if sum(other.id == view.id for other in views) > 1:
             raise ValueError(f"table {view.id}: two tables have this id, which names their files: choose another")
-        if isinstance(view.rows, str) or any(column.function for column in view.columns):
-            raise ValueError(f"table {view.id}: name a module:function as a column's 'quantity', not as 'function' or 'rows'")
     return comparisons, views
 
 
-def stored_tables(name: str, source: str) -> tuple[DeclaredTable, ...]:
-    """The tables in the text of a user's study, which a plan keeps. Raises ValueError."""
-    try:
-        data = tomllib.loads(source)
-        if "table" not in data:
-            return ()
-        check_form(data)
-        comparisons, views = _declared(name, data, cells_of(name, _groups(data, outside=True)), standard=True, outside=True)
-        return tuple(permitted_table(view, comparisons) for view in views)
-    except ValueError as error:
-        raise ValueError(f"plan.json: the stored file of the study {name} is not a study in TOML: {error}") from error
-
-
-def _parse(path: Path, source: str, outside: bool, name: str) -> Study:
-    data = tomllib.loads(source)
-    check_form(data)
+def _study_of(name: str, source: str, data: dict[str, Any], outside: bool) -> Study:
     groups = _groups(data, outside)
-    directory = (path.resolve().parent / Path(data.get("directory", "")).expanduser()).resolve() if outside else None
-    if directory and not directory.is_dir():
-        raise ValueError(f"directory: there is no folder {directory}")
-    if "page" in data and outside:
-        raise ValueError("only a study in the tree can have a [page]")
-    if "uses" in data and outside:
-        raise ValueError("only a study in the tree can use another's runs: omit the key 'uses'")
-    if "directory" in data and not outside:
-        raise ValueError("the key 'directory' is for a study that --study names")
-    amounts = data.get("profiles") or {profile: {} for profile in profile_names()}
-    if function := data.get("amounts", ""):
-        amounts = {profile: named_function(function)(load_profile(profile)) for profile in profile_names()}
     cells = cells_of(name, groups)
     check_size(cells, {})
-    check_line_breaks(groups)
-    amount_names = set().union(*amounts.values())
-    for cell in cells:
-        check_placeholders(cell, amount_names)
-    digest_of_sources(directory or SUITE, {pattern for cell in cells for pattern in cell.sources})
-    standard = outside or data.get("standard", False) or not (has_module(name) or "page" in data)
+    standard = data.get("standard", "page" not in data)
     comparisons, views = _declared(name, data, cells, standard, outside)
-    study = Study(
+    return Study(
         name=name,
-        title=data.get("title", path.stem),
+        title=data.get("title", name),
         order=data.get("order", _LAST),
-        amounts=amounts,
+        amounts=data.get("profiles") or {profile: {} for profile in profile_names()},
         cells=cells,
-        experiments=tuple(experiment_of(entry) for entry in data.get("experiment", ())),
         tables=tuple(data.get("tables", ())),
-        amounts_function=function,
+        amounts_function=data.get("amounts", ""),
         headline=data.get("headline", False) and not outside,
         on_request_in=() if outside else listed(data.get("on_request_in", ())),
         questions={group: _comparisons(prefix_of(name, group, keys), keys) for group, keys in groups.items()},
@@ -381,17 +346,50 @@ def _parse(path: Path, source: str, outside: bool, name: str) -> Study:
         comparisons=comparisons,
         standard=standard,
         left_out=left_out_of(data),
-        path=path,
         source=source,
-        directory=directory,
         views=views,
-        outline=outline_of(data),
+        function_tables=drawn_of(data.get("table", ()), "title"),
+        figures=drawn_of(data.get("figure", ()), "caption"),
+        derived=data.get("derived", ""),
+        question=data.get("question", ""),
+        page=page_of(data),
+        parameters=data.get("parameters", {}),
+        claims=data.get("claim", {}),
         from_mode_lists=_cells_from_mode_lists(name, data, groups),
         serves_claims={group: keys["serves_claims"] for group, keys in groups.items() if "serves_claims" in keys},
         uses=tuple(data.get("uses", ())),
     )
+
+
+def stored_study(name: str, source: str, outside: bool) -> Study:
+    """The study whose text a plan keeps. Nothing that it names is imported or opened. Raises ValueError."""
+    try:
+        data = tomllib.loads(source)
+        check_form(data)
+        return _study_of(name, source, data, outside)
+    except ValueError as error:
+        raise ValueError(f"plan.json: the stored file of the study {name} is not a study in TOML: {error}") from error
+
+
+def _parse(path: Path, source: str, outside: bool, name: str) -> Study:
+    data = tomllib.loads(source)
+    check_form(data)
+    directory = (path.resolve().parent / Path(data.get("directory", "")).expanduser()).resolve() if outside else None
+    if directory and not directory.is_dir():
+        raise ValueError(f"directory: there is no folder {directory}")
+    check_line_breaks(_groups(data, outside))
+    study = replace(_study_of(name, source, data, outside), path=path, directory=directory)
+    if study.amounts_function:
+        amounts_in = planning_function(study.amounts_function)
+        study = replace(study, amounts={profile: amounts_in(load_profile(profile)) for profile in profile_names()})
+    amount_names = set().union(*study.amounts.values())
+    for cell in study.cells:
+        check_placeholders(cell, amount_names)
+    digest_of_sources(directory or SUITE, {pattern for cell in study.cells for pattern in cell.sources})
     if directory:
-        import_functions(study.declared_with_functions, directory)
+        import_functions(study.functions, directory)
+        for declaration in study.declarations:
+            check_parameters(declaration)
     return study
 
 
@@ -415,18 +413,6 @@ def load_study(path: Path, outside: bool = False, source: str | None = None, nam
         raise ValueError(f"{path}: {error}") from error
 
 
-def check_distinct(studies: Iterable[Study]) -> None:
-    """Raises ValueError for the second use of a name, which would replace the first one in the report."""
-    files: dict[str, Path | None] = {}
-    for study in studies:
-        names = [f"the study's name '{study.name}'"]
-        names += [f"the experiment's id '{experiment.id}'" for experiment in study.experiments]
-        for name in names:
-            if name in files:
-                raise ValueError(f"{study.path}: {name} is also used in {files[name]}: choose another")
-            files[name] = study.path
-
-
 def study_named(name: str) -> Study:
     return load_study(FOLDER / f"{name}.toml")
 
@@ -434,7 +420,6 @@ def study_named(name: str) -> Study:
 def load_studies(folder: Path = FOLDER) -> tuple[Study, ...]:
     """In the report's order."""
     studies = [load_study(path) for path in sorted(folder.glob("[!.]*.toml"))]
-    check_distinct(studies)
     return tuple(sorted(studies, key=lambda study: (study.order, study.name)))
 
 
@@ -442,27 +427,3 @@ def load_studies(folder: Path = FOLDER) -> tuple[Study, ...]:
 def built_in_studies() -> dict[str, Study]:
     """The studies of the tree by name, read once."""
     return {study.name: study for study in load_studies()}
-
-
-@cache
-def _earlier_studies() -> list[Study]:
-    """The newest form of a study comes first. One in a subfolder is newer, and is drawn by today's page code."""
-    paths = [*sorted(EARLIER_FOLDER.glob("*/*.toml")), *sorted(EARLIER_FOLDER.glob("*.toml"))]
-    return [load_study(path) for path in paths]
-
-
-def _design_of(cells: Iterable[tuple[str, str]]) -> set[str]:
-    """What tells the forms of a study apart, from its cells' names and environments: the groups, and those pairs."""
-    return {mark for name, environment in cells for mark in (name.partition("-")[0], f"{name} {environment}")}
-
-
-def studies_of_plan(plan: dict[str, Any]) -> dict[str, Study]:
-    """The studies of the tree by name. One that was rebuilt has its earlier form, if the plan has that form's design."""
-    studies = dict(built_in_studies())
-    cells = plan.get("cells", {})
-    planned = _design_of((name, dict(cells[name].get("options", {})).get("env", "")) for name in cells)
-    for earlier in _earlier_studies():
-        old, new = (_design_of((cell.name, cell.option("env")) for cell in form.cells) for form in (earlier, studies[earlier.name]))
-        if planned & (old - new) and not planned & (new - old):
-            studies[earlier.name] = earlier
-    return studies

@@ -85,14 +85,15 @@ _GROUP_KEYS = {
     "questions": _TABLES,
 }
 _STUDY_KEYS = {
-    **dict.fromkeys(("title", "question", "amounts", "directory", "left_out_for"), _TEXT),
+    **dict.fromkeys(("title", "question", "amounts", "directory", "left_out_for", "derived"), _TEXT),
     **dict.fromkeys(("order", "target_return"), _NUMBER),
-    **dict.fromkeys(("options", "groups", "profiles", "page"), _TABLE),
+    **dict.fromkeys(("options", "groups", "profiles", "page", "parameters", "claim"), _TABLE),
     **dict.fromkeys(("tables", "left_out", "uses"), _TEXTS),
     **dict.fromkeys(("headline", "standard"), _FLAG),
     "on_request_in": _NAMES,
     "experiment": _TABLES,
     "table": _TABLES,
+    "figure": _TABLES,
     "comparison": _either(_TABLES, _TABLE),  # load_comparisons rejects a single table with a clearer message
 }
 # A question tells a group when to stop repeating its timings. With `fastest`, only the fastest configuration continues.
@@ -111,8 +112,8 @@ _ROW_KEYS = {
     "regimes": _TEXTS,
 }
 _PAGE_KEYS = {
-    **dict.fromkeys(("figure", "table"), _TEXT),
-    **dict.fromkeys(("findings", "method", "omits", "also_open"), _TEXTS),
+    **dict.fromkeys(("figure", "table", "template"), _TEXT),
+    **dict.fromkeys(("findings", "shows", "method", "omits", "also_open"), _TEXTS),
     "fold": _TABLES,
 }
 _FOLD_KEYS = {"title": _TEXT, "text": _TEXT, "criteria": _TEXTS, "shows": _TEXTS}
@@ -125,6 +126,7 @@ _TABLE_KEYS = {
     "columns": _ITEMS,
     "for_each": _TABLES,
 }
+_DRAWN_KEYS = {"id": _TEXT, "function": _TEXT, "arguments": _TABLE}
 _COLUMN_SOURCES = ("text", "comparison", "quantity", "function")
 _COLUMN_VALUES = {
     "shows": ("value", "n", "bound", "runs", "oversubscribed"),
@@ -266,7 +268,12 @@ def check_form(study: Table) -> None:
     for name, group in study.get("groups", {}).items():
         _check_group(name, group)
     for table in study.get("table", ()):
-        _check_table("table", table, _TABLE_KEYS, ["id", "title", "rows", "columns"])
+        if "function" in table:
+            _check_table("table", table, _DRAWN_KEYS | {"title": _TEXT}, ["id", "title"])
+        else:
+            _check_table("table", table, _TABLE_KEYS, ["id", "title", "rows", "columns"])
+    for figure in study.get("figure", ()):
+        _check_table("figure", figure, _DRAWN_KEYS | {"caption": _TEXT}, ["id", "function", "caption"])
     _check_table("page", study.get("page", {}), _PAGE_KEYS)
     for fold in study.get("page", {}).get("fold", ()):
         _check_table("page.fold", fold, _FOLD_KEYS, ["title"])

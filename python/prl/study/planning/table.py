@@ -1,6 +1,6 @@
 """A study's tables, as its file declares them: rows that name configurations, and columns that name estimates.
 
-docs/writing-a-study.md describes the keys of a [[table]], and plots/tables/declared.py fills it in.
+docs/writing-a-study.md describes the keys of a [[table]], and prl/report/declared_tables.py fills it in.
 """
 
 from __future__ import annotations
@@ -16,10 +16,10 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from prl.study.quantities import QUANTITIES
 from prl.study.planning.comparison import Declaration, declarations_of, match
-from prl.study.planning.configuration import fill
+from prl.study.planning.placeholders import fill
 from prl.study.planning.study_file import check_columns, check_names, listed
+from prl.study.quantities import QUANTITIES
 
 Values = dict[str, Any]
 _OF_AN_ESTIMATE = ("quantity", "estimator", "arguments")
@@ -55,7 +55,7 @@ class DeclaredTable:
     columns: tuple[Column, ...]
     needs: tuple[str, ...]  # a row is shown as not run unless all these configurations ran
     oversubscribed: str  # the text that is added to the label of a row with more busy workers than cores
-    parameters: Values  # the parameters of the table's experiment, and its `for_each` values
+    parameters: Values  # the study's [parameters], and the table's `for_each` values
     entry: Values = field(repr=False)  # the [[table]] as the study file has it
 
 
@@ -69,7 +69,7 @@ def _parameter(value: Any, parameters: Values) -> Any:
     if not isinstance(value, str):
         return value
     if not parameters:
-        raise ValueError(f"the text '{value}' would name a parameter, but the table has no experiment with parameters")
+        raise ValueError(f"the text '{value}' would name a parameter, but the study has no [parameters]")
     check_names("", "parameter", [value], parameters)
     return parameters[value]
 
@@ -165,8 +165,8 @@ def tables_of(study: str, entry: Values, parameters: Values, cells: Collection[s
     """One table for each item of the entry's `for_each`, in a study with these configurations. Raises ValueError."""
     tables = []
     for values in entry.get("for_each", [{}]):
-        table = {"prefix": f"{study}."} | entry | {key: values[key] for key in ("target",) if key in values}
-        table |= {key: fill(table[key], values) for key in ("id", "title", "prefix")}
+        table = {"prefix": "{study}."} | entry | {key: values[key] for key in ("target",) if key in values}
+        table |= {key: fill(table[key], {"study": study} | values) for key in ("id", "title", "prefix")}
         cell = table.get("cell", "{cell}")
         is_function = isinstance(table["rows"], str) and ":" in table["rows"]
         rows = [] if is_function else [values | _filled(row, values) for row in _rows(table["rows"], parameters)]

@@ -93,13 +93,11 @@ class Task:
 
     def serving_claims(self, stages: Sequence[Stage]) -> list[Stage]:
         """The stages on which verdicts rest. Unless a group says otherwise, those are all of a study with a claim."""
-        claims = load_documents().claims.keys()
         studies = {study.name: study for study in self.studies}
         serving = []
         for stage in stages:
             study = studies[stage.study]
-            has_claims = not claims.isdisjoint(study.by_id)
-            if stage.control or study.serves_claims.get(stage.group, has_claims):
+            if stage.control or study.serves_claims.get(stage.group, True):
                 serving.append(stage)
         return serving
 

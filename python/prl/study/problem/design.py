@@ -8,10 +8,15 @@ from collections import defaultdict
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
+from prl.advice.phrases import duration
+from prl.advice.problem import Budget
+from prl.modes import BY_NETWORK, FEWEST_LAUNCHES, SYNCHRONOUS, is_tabular, takes_lag_correction
+from prl.options import given
 from prl.study.machine.build import Build
 from prl.study.machine.hosts import Host
 from prl.study.machine.software import missing_memory_for_module, missing_software
-from prl.study.planning.configuration import fill, whole_number
+from prl.study.planning.configuration import whole_number
+from prl.study.planning.placeholders import fill
 from prl.study.planning.runner_check import Refused, ask_runner
 from prl.study.problem.modes import (
     GPU_LEARNER,
@@ -36,10 +41,6 @@ from prl.study.problem.sizing import (
     training_modes,
 )
 from prl.study.problem.study_text import Group, Options, words_of
-from prl.advice.phrases import duration
-from prl.advice.problem import Budget
-from prl.modes import BY_NETWORK, FEWEST_LAUNCHES, SYNCHRONOUS, is_tabular, takes_lag_correction
-from prl.options import given
 
 # The rest of the budget is for runs that take longer than guessed.
 _PLANNED_SHARE = 0.9

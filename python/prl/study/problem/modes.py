@@ -7,8 +7,6 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from prl.study.planning.worker_counts import worker_counts
-from prl.study.problem.study_text import Options, options_of, words_of
 from prl import scaling_rule
 from prl.advice.workload import Workload
 from prl.modes import (
@@ -27,6 +25,8 @@ from prl.modes import (
 )
 from prl.options import given
 from prl.records import Record
+from prl.study.planning.worker_counts import worker_counts
+from prl.study.problem.study_text import Options, options_of, words_of
 
 # Each of these forms is tried in one place only.
 RARER_FORMS = {

@@ -5,16 +5,16 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass, field, replace
 
-from prl.study.run_traits import are_uneven
-from prl.study.machine.build import Build
-from prl.study.planning.runner_check import EVALUATION_EPISODES, Refused, ask_runner
-from prl.study.problem.short_budget import SlowProblem
-from prl.study.problem.study_text import Options, options_of, words_of
 from prl.advice.problem import Budget, OutOfTime, Problem
 from prl.advice.workload import Workload, measure, steps_block
 from prl.errors import Error
 from prl.options import given
 from prl.records import Record
+from prl.study.machine.build import Build
+from prl.study.planning.runner_check import EVALUATION_EPISODES, Refused, ask_runner
+from prl.study.problem.short_budget import SlowProblem
+from prl.study.problem.study_text import Options, options_of, words_of
+from prl.study.run_traits import are_uneven
 
 _LONG_EPISODE_STEPS = 1000
 _MOST_ADDED_ENVIRONMENTS = 16

@@ -15,6 +15,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from prl.advice.problem import Budget, OutOfTime
+from prl.modes import MODE_OPTIONS, is_tabular, network_name
+from prl.options import given
+from prl.redaction import rewritten, rewritten_study
 from prl.study.machine.build import Build
 from prl.study.machine.hosts import Host
 from prl.study.planning.configuration import REPEATED_OPTIONS
@@ -25,10 +29,6 @@ from prl.study.problem.design import REPORT_SECONDS, Design
 from prl.study.problem.probe import probe
 from prl.study.problem.short_budget import SlowProblem, refusal
 from prl.study.problem.study_text import Options, options_of, study_text, words_of
-from prl.advice.problem import Budget, OutOfTime
-from prl.modes import MODE_OPTIONS, is_tabular, network_name
-from prl.options import given
-from prl.redaction import rewritten, rewritten_study
 
 FILE_NAME = "study.toml"
 _FIRST_WORDS = "# Written for: "

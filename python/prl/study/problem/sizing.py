@@ -6,14 +6,14 @@ import math
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
+from prl.modes import ALL_REDUCE, ASYNCHRONOUS, BY_NETWORK, FEWEST_LAUNCHES, MODES, PIPELINED, SYNCHRONOUS
+from prl.options import given
 from prl.study.planning.cells import REPLICATES
 from prl.study.planning.configuration import whole_number
 from prl.study.planning.runner_check import EVALUATION_EPISODES, evaluation_options
 from prl.study.problem.modes import GPU_LEARNER, MOSTLY, Mode, blocking_share, with_most_workers
 from prl.study.problem.probe import Probe
 from prl.study.problem.study_text import Options, words_of
-from prl.modes import ALL_REDUCE, ASYNCHRONOUS, BY_NETWORK, FEWEST_LAUNCHES, MODES, PIPELINED, SYNCHRONOUS
-from prl.options import given
 
 _TIMED_SECONDS = 0.4
 _TURN_SECONDS = 0.06

@@ -10,9 +10,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from prl.options import name_of
 from prl.study.planning.configuration import REPEATED_OPTIONS
 from prl.study.planning.study_file import runs_digest
-from prl.options import name_of
 
 Options = dict[str, Any]
 

@@ -9,10 +9,10 @@ from collections import Counter
 from pathlib import Path
 from typing import Any
 
-from prl.study.planning.runs import Comparison, Stage
-from prl.study.running.freshness import RecordError, read_measurement
 from prl.measuring.decisions import may_stop
 from prl.measuring.estimates import fastest_over_fastest
+from prl.study.planning.runs import Comparison, Stage
+from prl.study.running.freshness import RecordError, read_measurement
 
 
 def _speeds(stage: Stage, cell: str, records: Path) -> list[float]:

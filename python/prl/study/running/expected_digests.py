@@ -16,6 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+from prl.executable import interpreter
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build
 from prl.study.machine.interpreter import describe_interpreter
@@ -24,7 +25,6 @@ from prl.study.planning.profile import FOLDER, Profile, load_profile
 from prl.study.planning.quick import GRID_WORKERS, quick_studies
 from prl.study.planning.study import Study, load_studies
 from prl.study.running.freshness import RecordError, read_json, read_run_record, write_json
-from prl.executable import interpreter
 
 FILE = FOLDER / "expected_digests.json"
 _KIND = "expected_digests"

@@ -26,12 +26,12 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
+from prl.program import interpreter
 from prl.study.command.cell import PROGRAM
 from prl.study.machine.interpreter import describe_interpreter
 from prl.study.machine.software import is_mujoco_task
 from prl.study.planning.configuration import REPEATED_OPTIONS
 from prl.study.running.imports import Imports
-from prl.program import interpreter
 from prl.suite import SUITE
 
 _OUTPUTS = ("record", "checkpoint", "save-policy", "save-best-policy", "tensorboard", "trace", "output")

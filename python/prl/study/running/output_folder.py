@@ -5,13 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from prl.own_files import check_own
+from prl.redaction import OMITTED, Redaction, rewritten_study
 from prl.study.planning.omitted_values import path_from
 from prl.study.planning.quick import is_quick
 from prl.study.planning.study import Study
 from prl.study.planning.study_name import released_names
 from prl.study.running.freshness import RecordError, read_json
-from prl.own_files import check_own
-from prl.redaction import OMITTED, Redaction, rewritten_study
 
 _WRITTEN = ("report.*", "estimates.json", "records/*.tar.xz")
 

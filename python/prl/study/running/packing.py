@@ -8,12 +8,12 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
+from prl.redaction import redacted
 from prl.study.machine import gpu
-from tools.reference import compact, names_in, plan_of_study
 from prl.study.running.archive_file import write_archive
 from prl.study.running.freshness import read_json
-from prl.redaction import redacted
 from prl.thread_traits import traits_of
+from tools.reference import compact, names_in, plan_of_study
 
 FILE_NAME = "packed.tar.xz"
 # Diagnostics and the distances between cores make most of a record's size, and warnings may quote paths.

@@ -66,6 +66,7 @@ def plan_of(task: Task, stages: list[Stage], execution: Execution, costs: Costs)
         _add_expected_digests(document, task, stages)
     if task.is_quick:
         document["postponed"] = len(execution.postponed)
+    document["studies"] = {study.name: {"source": study.source, "built_in": True} for study in task.studies}
     if task.outside:
         left_out = [postponed_text(execution)] if execution.postponed else []
         document["studies"] = {task.outside.name: _study_entry(task.outside, task.output, left_out)}

@@ -11,7 +11,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from prl.study.planning.configuration import STOPWATCH, Configuration, fill
+from prl.study.planning.configuration import STOPWATCH, Configuration
+from prl.study.planning.placeholders import fill
 from prl.study.planning.runs import Run, Stage
 from prl.study.running.freshness import read_measurement
 

@@ -13,13 +13,13 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 from typing import Any
 
+from prl.records import held_from
 from prl.study.machine.build import Build
 from prl.study.planning.profile import FOLDER
 from prl.study.planning.quick import GRID_STUDY, is_in_grid
 from prl.study.planning.study import study_named
 from prl.study.running.expected_digests import record_of_run, serial_equivalent
 from prl.study.running.freshness import RecordError, read_json, write_json
-from prl.records import held_from
 
 FILE = FOLDER / "stored_steps.json"
 # These options belong to a short timing, and a whole training has its own.

@@ -12,15 +12,15 @@ import io
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
+from prl.own_files import check_own
 from prl.study.costs.calibration import StepCosts
-from prl.study.quantities import QUANTITIES
 from prl.study.planning.runs import Run, Stage
 from prl.study.planning.study import Study, StudyCell
 from prl.study.planning.task import Task
+from prl.study.quantities import QUANTITIES
 from prl.study.running.execution import Execution
 from prl.study.running.freshness import read_run_record, write_whole
 from prl.study.running.progress import Progress
-from prl.own_files import check_own
 
 FILE_NAME = "learning_rates.csv"
 RATES = (1e-5, 3e-5, 1e-4, 3e-4, 1e-3, 3e-3, 1e-2, 3e-2, 1e-1)

@@ -1,1 +1,0 @@
-"""The pages of a report: the overview, one for each study, and one on the run itself."""

@@ -1,1 +1,0 @@
-"""What the renderers of a report share, and its tables as data."""

@@ -1,1 +1,0 @@
-"""The code that draws stored records of a study's earlier design, whose file is in experiments/released/."""

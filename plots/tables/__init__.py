@@ -1,1 +1,0 @@
-"""Builds the report's tables from estimates."""

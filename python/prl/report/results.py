@@ -1,0 +1,154 @@
+"""All that a page can show of a results folder. Templates and a study's functions read nothing else."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import cached_property, partial
+from typing import Any
+
+from prl.report.declared_tables import filled_table
+from prl.report.estimates.estimates import Estimates
+from prl.report.estimates.export import declared_estimates
+from prl.report.estimates.measured import Measured
+from prl.report.figures import Figure
+from prl.report.records import Record, RecordSet
+from prl.report.sentences import filled
+from prl.report.tables import Table
+from prl.statistics import Estimate
+from prl.study.functions import report_function
+from prl.study.planning.study import Study
+
+
+class StudyResults:
+    """One study's runs, estimates, tables and figures. Its configurations ('cells') may be named without the study."""
+
+    def __init__(self, results: Results, study: Study):
+        self.results = results
+        self.file = study
+        self.name = study.name
+        self.parameters = study.parameters
+        self.records = results.records.as_measured(study.name)
+        self.estimator = Estimates(results.records)
+        self._tables: dict[str, Table | None] = {}
+
+    def full_name(self, cell: str) -> str:
+        own = f"{self.name}.{cell}"
+        return cell if cell in self.records.plan["cells"] and own not in self.records.plan["cells"] else own
+
+    @cached_property
+    def cells(self) -> list[str]:
+        """The full names of its planned configurations."""
+        return [name for name, cell in self.records.plan["cells"].items() if cell["study"] == self.name]
+
+    @property
+    def is_measured(self) -> bool:
+        return any(cell in self.records.runs for cell in self.cells)
+
+    def runs(self, cell: str) -> list[Record]:
+        return list(self.records.runs.get(self.full_name(cell), {}).values())
+
+    def values(self, cell: str, quantity: Callable[[Record], float]) -> list[float]:
+        return [quantity(run) for run in self.runs(cell)]
+
+    def definition(self, cell: str) -> dict[str, Any]:
+        """The configuration's entry in the plan, which is empty if the plan lacks it."""
+        return self.records.cell(self.full_name(cell)) or {}
+
+    def why_missing(self, *cells: str) -> str:
+        """Why the first of these configurations that has no runs lacks them, or '' if all have runs."""
+        for cell in cells:
+            if not self.runs(cell):
+                return self.records.missing.get(self.full_name(cell), "not part of this run")
+        return ""
+
+    def is_oversubscribed(self, cell: str) -> bool:
+        return any(run.get("oversubscribed") for run in self.runs(cell))
+
+    def estimate(self, comparison: str, cell: str, baseline: str = "", **arguments: Any) -> Measured | None:
+        """A declared comparison's estimate, or None without runs. `baseline` chooses among several declared ones."""
+        baseline = baseline and self.full_name(baseline)
+        return self.estimator.of(f"{self.name}.{comparison}", self.full_name(cell), baseline, **arguments)
+
+    def derived(self, name: str, estimate: Estimate, cells: Sequence[str], timed: bool = False) -> Measured:
+        """Gives an id and the usual checks to an estimate that no comparison can express, such as a slope."""
+        measured = self.estimator.derived(f"{self.name}.{name}", estimate, list(map(self.full_name, cells)), timed)
+        return replace(measured, id=f"{self.name}.{name}:{'/'.join(cells)}")
+
+    def call(self, function: str, *arguments: Any, **keywords: Any) -> Any:
+        """Calls a module:function of the study with these results first. Returns None if it may not run."""
+        found = report_function(function)
+        return found(self, *arguments, **keywords) if found else None
+
+    @cached_property
+    def missing_functions(self) -> list[str]:
+        """The functions that the study names, and that may not run or no longer exist."""
+        return [name for name in self.file.functions if not report_function(name)]
+
+    @cached_property
+    def estimates(self) -> dict[str, Measured]:
+        """Its rows of estimates.json by id."""
+        found = {estimate.id: estimate for estimate in declared_estimates(self.results.records, self.file)}
+        if self.file.derived and self.is_measured:
+            for estimate in self.call(self.file.derived) or ():
+                found.setdefault(estimate.id, estimate)
+        return found
+
+    def by_id(self, name: str) -> Measured | None:
+        """The estimate whose id is the study's name, a dot and `name`."""
+        return self.estimates.get(f"{self.name}.{name}")
+
+    def sentence(self, text: str) -> str:
+        """A sentence of the study's file with its figures, or '' if one is missing."""
+        return filled(text, self.by_id)
+
+    def _make_table(self, name: str) -> Table | None:
+        for view in self.file.views:
+            if view.id == name:
+                return filled_table(view, self)
+        for drawn in self.file.function_tables:
+            if drawn.id == name and (table := self.call(drawn.function, **drawn.arguments)) is not None:
+                return replace(table, id=name, title=drawn.text, folder=self.name)
+        return None
+
+    def item(self, name: str) -> Table | Figure | None:
+        """The table or the figure that the study's file declares under this id."""
+        for drawn in self.file.figures:
+            if drawn.id == name:
+                draw = partial(self.call, drawn.function, **drawn.arguments)
+                return Figure(f"{self.name}.{name}", draw, drawn.text)
+        if name not in self._tables:
+            self._tables[name] = self._make_table(name)
+        return self._tables[name]
+
+    @property
+    def item_ids(self) -> list[str]:
+        drawn = (*self.file.function_tables, *self.file.figures)
+        return [view.id for view in self.file.views] + [entry.id for entry in drawn]
+
+
+class Results:
+    """The studies of a results folder. Each estimate is computed when it is first asked for."""
+
+    def __init__(self, records: RecordSet):
+        self.records = records
+        self.plan = records.plan
+        self.studies = {name: StudyResults(self, study) for name, study in records.studies.items()}
+
+    @property
+    def measured(self) -> list[StudyResults]:
+        """The studies that have runs."""
+        return [study for study in self.studies.values() if study.is_measured]
+
+    def by_id(self, name: str) -> Measured | None:
+        study = self.studies.get(name.partition(".")[0])
+        return study.estimates.get(name) if study else None
+
+    def sentence(self, text: str) -> str:
+        """A sentence that names estimates by their full ids, with their figures, or '' if one is missing."""
+        return filled(text, self.by_id)
+
+    @cached_property
+    def estimates(self) -> list[Measured]:
+        """The rows of estimates.json."""
+        return [estimate for study in self.studies.values() for estimate in study.estimates.values()]
