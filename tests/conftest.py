@@ -139,8 +139,9 @@ def pytest_configure(config):
 
 
 @pytest.fixture(scope="session")
-def reference_records():
-    """They take seconds to load, so tests share them and must not change them."""
-    from prl.report.records import load_records
+def reference():
+    """The results of the stored default run. They take seconds to load, so tests share them and must not change them."""
+    from prl.report.writing import opened
 
-    return load_records(ROOT / "results/reference/default/records")
+    with opened(ROOT / "results/reference/default") as results:
+        yield results

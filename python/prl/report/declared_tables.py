@@ -101,4 +101,4 @@ def filled_table(table: DeclaredTable, study: StudyResults) -> Table:
     rows = [_row(table, study, row) for row in _for_each_worker_count(table, study, declared)]
     headings = [column.heading for column in table.columns]
     split = frozenset(column.heading for column in table.columns if column.interval == "column")
-    return Table(table.id, headings, rows, table.title, split, study.name)
+    return Table(table.file, headings, rows, table.title, split, study.name)

@@ -104,7 +104,7 @@ class StudyResults:
 
     def _make_table(self, name: str) -> Table | None:
         for view in self.file.views:
-            if view.id == name:
+            if view.file == name:
                 return filled_table(view, self)
         for drawn in self.file.function_tables:
             if drawn.id == name and (table := self.call(drawn.function, **drawn.arguments)) is not None:
@@ -124,7 +124,7 @@ class StudyResults:
     @property
     def item_ids(self) -> list[str]:
         drawn = (*self.file.function_tables, *self.file.figures)
-        return [view.id for view in self.file.views] + [entry.id for entry in drawn]
+        return [view.file for view in self.file.views] + [entry.id for entry in drawn]
 
 
 class Results:

@@ -119,7 +119,7 @@ _PAGE_KEYS = {
 _FOLD_KEYS = {"title": _TEXT, "text": _TEXT, "criteria": _TEXTS, "shows": _TEXTS}
 _ITEMS = _list_of(_either(_TABLE, _TEXT), "a list of tables and names")
 _TABLE_KEYS = {
-    **dict.fromkeys(("id", "title", "experiment", "prefix", "cell", "oversubscribed"), _TEXT),
+    **dict.fromkeys(("id", "file", "title", "experiment", "prefix", "cell", "oversubscribed"), _TEXT),
     **dict.fromkeys(("needs", "subjects"), _NAMES),
     "target": _either(_NUMBER, _Kind("the name of a parameter", _TEXT.accepts)),
     "rows": _either(_ITEMS, _either(_TEXT, _TABLE)),

@@ -47,7 +47,8 @@ class Column:
 
 @dataclass(frozen=True)
 class DeclaredTable:
-    id: str
+    id: str  # begins the ids of its columns' estimates
+    file: str  # its name on the page and of its CSV file, which is the id unless the table gives another
     title: str
     study: str
     prefix: str  # the common start of the configurations' full names
@@ -166,7 +167,8 @@ def tables_of(study: str, entry: Values, parameters: Values, cells: Collection[s
     tables = []
     for values in entry.get("for_each", [{}]):
         table = {"prefix": "{study}."} | entry | {key: values[key] for key in ("target",) if key in values}
-        table |= {key: fill(table[key], {"study": study} | values) for key in ("id", "title", "prefix")}
+        table.setdefault("file", table["id"])
+        table |= {key: fill(table[key], {"study": study} | values) for key in ("id", "file", "title", "prefix")}
         cell = table.get("cell", "{cell}")
         is_function = isinstance(table["rows"], str) and ":" in table["rows"]
         rows = [] if is_function else [values | _filled(row, values) for row in _rows(table["rows"], parameters)]
@@ -175,6 +177,7 @@ def tables_of(study: str, entry: Values, parameters: Values, cells: Collection[s
             rows = [row for row in rows if is_planned(table["prefix"] + fill(cell, row), cells)]
         declared = DeclaredTable(
             id=table["id"],
+            file=table["file"],
             title=table["title"],
             study=study,
             prefix=table["prefix"],

@@ -61,9 +61,9 @@ def _check_column(table: DeclaredTable, column: Column, comparisons: Sequence[De
 
 def _check_ids(table: DeclaredTable, taken: set[tuple[str, str]]) -> None:
     """Rejects invalid or repeated ids. `taken` has each estimate's id and subject so far, and gains this table's."""
-    if not re.fullmatch(r"[\w.-]+", table.id):
+    if not re.fullmatch(r"[\w.-]+", table.id + table.file):
         raise ValueError("its id names a file, so it takes only letters, digits, dots, hyphens and underscores")
-    if table.id == "commands":
+    if table.file == "commands":
         raise ValueError("the report writes a table of this id itself: choose another")
     for declaration in (column.declaration for column in table.columns if column.declaration):
         added = {(declaration.id, subject) for subject in declaration.subjects}
