@@ -1,0 +1,107 @@
+"""Where a study's figures come from, and what is wrong with them: commands, stale records and failed checks."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Iterable
+
+from prl.machine_load import RUN_LIMIT
+from prl.records import Record
+from prl.report.estimates.measured import Measured
+from prl.report.records import RecordSet
+from prl.report.results import StudyResults
+from prl.report.tables import Code, Row, Table
+
+
+def is_built_in(study: StudyResults) -> bool:
+    return bool(study.records.plan["studies"].get(study.name, {}).get("built_in"))
+
+
+def _planned_runs(study: StudyResults) -> list[Record]:
+    cells = set(study.cells)
+    return [run for run in study.records.plan["runs"] if run["cell"] in cells]
+
+
+def command_of(study: StudyResults, run: Record) -> str:
+    """The command of a run of the plan. A user's study may come from an installed package, which has no `build/`."""
+    record = study.records.runs.get(run["cell"], {}).get(run["replicate"])
+    command = str(run.get("command") or (record or {}).get("command", "# not recorded"))
+    return command if is_built_in(study) else re.sub(r"(?<!\S)build/prl(?!\S)", "prl", command)
+
+
+def commands_table(study: StudyResults) -> Table:
+    rows = []
+    for run in _planned_runs(study):
+        if run["replicate"] in study.records.runs.get(run["cell"], {}):
+            rows.append(Row([run["cell"], str(run["replicate"]), run["record"], command_of(study, run)]))
+    return Table("commands", ("configuration", "replicate", "record", "command"), rows, "Runs", folder=study.name)
+
+
+def profile_to_repeat(study: StudyResults) -> str:
+    """The records' profile, or `full` if theirs asks for no run of the study."""
+    profile = str(study.records.profile["name"])
+    amounts = study.file.amounts.get(profile)
+    if amounts is None or any(cell.count(amounts, study.records.usable_cores) for cell in study.file.cells):
+        return profile
+    return "full"
+
+
+def stale_names(records: RecordSet, only: str = "") -> dict[str, list[str]]:
+    """What is stale in one study or in all, by reason: a whole study's name, or else each stale STUDY.GROUP."""
+    groups: dict[str, dict[str, set[str]]] = defaultdict(lambda: defaultdict(set))
+    for cell in records.runs:
+        study = records.study_of(cell)
+        group = records.plan["cells"][cell].get("group")
+        if only in ("", study):
+            groups[study][records.stale.get(cell, "")].add(f"{study}.{group}" if group else study)
+    names: dict[str, list[str]] = defaultdict(list)
+    for study, by_reason in sorted(groups.items()):
+        for reason in filter(None, by_reason):
+            names[reason] += [study] if len(by_reason) == 1 else sorted(by_reason[reason])
+    return names
+
+
+def missing_records(records: RecordSet, only: str = "") -> list[str]:
+    """The planned records that are absent from configurations which have other runs."""
+    missing = []
+    for run in records.plan["runs"]:
+        present = records.runs.get(run["cell"])
+        if present and run["replicate"] not in present and only in ("", records.study_of(run["cell"])):
+            missing.append(run["record"])
+    return missing
+
+
+def was_busy(records: RecordSet, cells: Iterable[str]) -> bool:
+    """Whether other programs disturbed at least a quarter of these configurations' timed runs."""
+    timed = [cell for cell in set(cells) if records.plan["cells"][cell].get("timed")]
+    loads = [run["other_load"] for cell in timed for run in records.runs.get(cell, {}).values() if "other_load" in run]
+    busy = sum(load > RUN_LIMIT for load in loads)
+    return busy > 0 and 4 * busy >= len(loads)
+
+
+def runs_on_unequal_cores(records: RecordSet, cells: Iterable[str]) -> int:
+    """The number of runs whose workers had both performance cores and efficiency cores."""
+    # Records are read lazily, so they are only opened for such a machine.
+    if len(records.plan["machine"].get("cores_by_kind") or ()) < 2:
+        return 0
+    return sum(bool(run.get("unequal_cores")) for cell in cells for run in records.runs.get(cell, {}).values())
+
+
+def failed_checks(estimates: Iterable[Measured]) -> Table:
+    rows = [Row([Code(found.id), found.value, "; ".join(found.faults)]) for found in estimates if found.faults]
+    return Table("failed_checks", ("estimate", "value", "fault"), rows, "Estimates that fail a check")
+
+
+def unnamed_items(study: StudyResults) -> list[str]:
+    """The ids of the declared tables and figures that the study's [page] does not name."""
+    page = study.file.page
+    named = {*page.shows, *(name for fold in page.folds for name in fold.shows)} if page else set()
+    return [name for name in study.item_ids if name not in named]
+
+
+def unnamed_tables(study: StudyResults) -> list[Table]:
+    """The tables that a [page] does not name. They still get their CSV files."""
+    figures = {figure.id for figure in study.file.figures}
+    items = (study.item(name) for name in unnamed_items(study) if name not in figures)
+    return [item for item in items if isinstance(item, Table)]
