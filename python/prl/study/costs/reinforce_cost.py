@@ -9,12 +9,10 @@ training, learner included, last as long:
 from __future__ import annotations
 
 from dataclasses import replace
-from functools import cache
 from typing import Any
 
 from prl.study.machine.build import Build
 from prl.study.costs.calibration import StepCosts
-from prl.study.definitions import Experiment, load_experiments
 from prl.study.documents import Documents
 from prl.study.planning.runs import Run
 from prl.study.planning.profile import Profile
@@ -22,25 +20,16 @@ from prl.study.planning.study import Study
 
 TABLE = "D0.reinforce"
 CALIBRATION_CELL = "reinforce.calibration"
+# The epochs that pay the step cost, as shares of all epochs. The last is held out, to check the projection.
+_PAYING_SHARES = (0.0, 0.1, 0.15, 0.2, 0.25)
 
 
-@cache
-def _experiment() -> Experiment:
-    return load_experiments()[TABLE]
-
-
-def epoch_at(share: float, epochs: int) -> int:
-    """From 1."""
-    return max(1, round(share * epochs))
-
-
-def timed_epochs(experiment: Experiment, epochs: int) -> tuple[list[int], int]:
-    """The epochs that pay the step cost, and the held-out one, which does, too. Raises ValueError for too few epochs."""
-    timed = [epoch_at(share, epochs) for share in experiment.parameters["timed_epochs"]]
-    held_out = epoch_at(experiment.parameters["held_out_epoch"], epochs)
-    if len({*timed, held_out}) <= len(timed):
-        raise ValueError(f"{epochs} epochs are too few to time {len(timed)} and hold one out")
-    return timed, held_out
+def paying_epochs(epochs: int) -> list[int]:
+    """The epochs that pay the step cost, counted from 1. Raises ValueError for too few epochs."""
+    paying = sorted({max(1, round(share * epochs)) for share in _PAYING_SHARES})
+    if len(paying) < len(_PAYING_SHARES):
+        raise ValueError(f"{epochs} epochs are too few to time {len(_PAYING_SHARES) - 1} and hold one out")
+    return paying
 
 
 def target_seconds(documents: Documents) -> float:
@@ -48,9 +37,9 @@ def target_seconds(documents: Documents) -> float:
 
 
 def amounts(profile: Profile) -> dict[str, Any]:
-    timed, held_out = timed_epochs(_experiment(), profile.reinforce["epochs"])
+    paying = paying_epochs(profile.reinforce["epochs"])
     defaults = {"deciding_seeds": profile.reinforce.get("seeds", 0), "emulated_launches": profile.reinforce.get("program_launches", 0)}
-    return {**defaults, **profile.reinforce, "paying_epochs": ",".join(map(str, sorted({*timed, held_out})))}
+    return {**defaults, **profile.reinforce, "paying_epochs": ",".join(map(str, paying))}
 
 
 def whole_training(study: Study, documents: Documents, build: Build, seed_offset: int = 0) -> Run:
