@@ -46,7 +46,6 @@ endif()
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(CompileSettings)
-include(ReleasedHeaders)
 include(ProcessorLevels)
 include(Cuda)
 if(PRL_ONLY_KERNELS)

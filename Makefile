@@ -16,7 +16,6 @@
 ##
 ## Your own problem (docs/your-problem.md)
 ##   make reproduce OPTIONS="--env ..."  make the three tables for it, or for "--study FILE"
-##   make modes [OPTIONS="--env ..."]    find its fastest parallel mode
 ##
 ## More about reports (docs/reproducing.md)
 ##   make reproduce PROFILE=smoke|full   measure less or more; make plots takes PROFILE too
@@ -27,7 +26,6 @@
 ##
 ## More measurements
 ##   make limits [FILTER=regex]          measure this machine's peak rates, for make bench's tables
-##   make bench-targets                  measure what each parallel mode loses against an ideal
 ##   make compare [ONLY=name,...]        time other libraries beside prl on the same work
 ##   make peers                          only install those libraries, into .venv-peers
 ##
@@ -54,7 +52,7 @@ MAKEFLAGS += --no-builtin-rules --no-print-directory
 .SUFFIXES:
 .DELETE_ON_ERROR:
 .DEFAULT_GOAL := help
-.PHONY: help reproduce test test-quick docs plots difference bench bench-programs limits bench-targets modes compare regress prl plain_ppo build install prerequisites peers format check lint tidy clean distclean FORCE
+.PHONY: help reproduce test test-quick docs plots difference bench bench-programs limits compare regress prl plain_ppo build install prerequisites peers format check lint tidy clean distclean FORCE
 
 PROFILE ?= default
 PRESET ?= release
@@ -143,10 +141,10 @@ help:
 
 # A wrong name is reported before the build.
 reproduce: $(build_dir)/configured.stamp $(python_packages) $(reproduce_needs) | $(if $(filter build test bench install,$(MAKECMDGOALS)),build)
-	@$(python) -m prl.study.reproduce --list --profile $(PROFILE) --only "$${ONLY-}" $(OPTIONS) >/dev/null
+	@$(python) -m prl reproduce --list --profile $(PROFILE) --only "$${ONLY-}" $(OPTIONS) >/dev/null
 	@$(ninja) -j $(JOBS) $(reproduce_programs)
 	@$(check_gpu_torch)
-	@$(python) -m prl.study.reproduce --profile $(PROFILE) --prl $(build_dir)/prl --only "$${ONLY-}" $(OPTIONS)
+	@$(python) -m prl reproduce --profile $(PROFILE) --prl $(build_dir)/prl --only "$${ONLY-}" $(OPTIONS)
 
 # CTEST_ARGS may name any test, so it selects from all of them.
 ALL ?= $(if $(CTEST_ARGS),1,0)
@@ -186,11 +184,11 @@ docs: .venv/requirements-docs.stamp
 	@echo "manual: build/site/index.html"
 
 plots: $(python_packages)
-	@$(python) -m prl.report.command --profile $(PROFILE) $(if $(value RESULTS),"$$RESULTS") $(OPTIONS) \
+	@$(python) -m prl report --profile $(PROFILE) $(if $(value RESULTS),"$$RESULTS") $(OPTIONS) \
 	  $(if $(value ONLY),--only "$$ONLY") $(if $(value FORMAT),--format "$$FORMAT") $(if $(value STYLE),--style "$$STYLE")
 
 difference: $(python_packages)
-	@$(python) -m prl.report.difference "$${A:-$(reference)}" "$${B:-results/$(PROFILE)}" $(if $(filter-out 0 no false,$(STRICT)),--strict)
+	@$(python) -m prl difference "$${A:-$(reference)}" "$${B:-results/$(PROFILE)}" $(if $(filter-out 0 no false,$(STRICT)),--strict)
 
 # The script calls bench-programs with what the filter needs. Named as MAKE in a recipe, it would also run under make -n.
 make_program := $(MAKE)
@@ -203,14 +201,6 @@ bench-programs: $(build_dir)/configured.stamp
 limits: $(build_dir)/configured.stamp $(python_packages)
 	@$(ninja) -j $(JOBS) prl limit_programs
 	@$(python) -m benchmarks.limits --build $(build_dir) --filter=$(filter)
-
-# One of the groups needs Stable-Baselines3, and says so where it can't be installed.
-bench-targets: build $(python_packages)
-	@$(MAKE) .venv-peers/stable_baselines.stamp || true
-	@$(python) -m benchmarks.speed_targets --build $(build_dir) $(TARGETS)
-
-modes: build $(python_packages)
-	@$(python) -m benchmarks.modes --build $(build_dir) $(OPTIONS)
 
 # A peer that can't be installed has a row that says why.
 compare: build $(python_packages)

@@ -17,7 +17,6 @@ if(SKBUILD)
     add_dependencies(reproduce_programs training_round_${level})
     install(TARGETS training_round_${level} DESTINATION lib/${level})
   endforeach()
-  install(DIRECTORY benchmarks DESTINATION lib FILES_MATCHING PATTERN *.py PATTERN __pycache__ EXCLUDE)
   # lib/ has the checkout's layout. The records' freshness depends on these sources, and some studies compile them.
   install(DIRECTORY experiments plots DESTINATION lib USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE)
   # The study `workers` times this network.
@@ -26,8 +25,6 @@ if(SKBUILD)
   install(FILES results/machines/amd-epyc-avx-512-2-cores.tar.xz DESTINATION lib/results/machines)
   # Every convergence table begins with the result of these seeds.
   install(DIRECTORY results/reference/ppo_seeds/records DESTINATION lib/results/reference/ppo_seeds)
-  # A report names the claims that got another verdict on one of these CPUs.
-  install(FILES results/reference/verdicts_by_cpu.csv DESTINATION lib/results/reference)
   install(FILES requirements.txt requirements-ray.txt DESTINATION lib)
   install(FILES benchmarks/micro/codecs.cpp DESTINATION lib/benchmarks/micro)
   install(FILES benchmarks/micro/support/harness.cpp benchmarks/micro/support/harness.hpp
@@ -39,6 +36,9 @@ if(SKBUILD)
   endforeach()
   return()
 endif()
+
+# The Python commands fill these templates, and look for them beside lib/python.
+install(DIRECTORY plots/templates DESTINATION lib/plots)
 
 set(libraries settings core environment_loops envs simulators device algorithms tabular parallel mpi atomic_file runner)
 if(TARGET prl_cuda)
@@ -54,10 +54,7 @@ endforeach()
 target_compile_features(prl_settings INTERFACE $<INSTALL_INTERFACE:cxx_std_20>)
 target_link_libraries(prl_runner INTERFACE $<INSTALL_INTERFACE:prl::environment_loops>)
 install(DIRECTORY core envs device algorithms parallel runner DESTINATION include/prl FILES_MATCHING PATTERN *.hpp)
-install(DIRECTORY ${prl_released_headers}/algorithms ${prl_released_headers}/parallel ${prl_released_headers}/runner
-  ${prl_released_headers}/core ${prl_released_headers}/device DESTINATION include/prl)
 install(EXPORT prl NAMESPACE prl:: FILE prlTargets.cmake DESTINATION lib/cmake/prl)
 include(CMakePackageConfigHelpers)
-# A project that asks for an earlier release must still find this one.
-write_basic_package_version_file(prlConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
+write_basic_package_version_file(prlConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES cmake/prlConfig.cmake ${CMAKE_BINARY_DIR}/prlConfigVersion.cmake DESTINATION lib/cmake/prl)

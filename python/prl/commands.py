@@ -1,61 +1,59 @@
-"""The commands that the compiled program hands over to Python (runner/cli/python_commands.hpp)."""
+"""The subcommands of `prl` that are written in Python. The compiled program hands them over to this module."""
 
 from __future__ import annotations
 
 import os
 import sys
 from importlib import import_module
-from typing import NoReturn
 
 from prl.errors import Error
 from prl.executable import become, program
 from prl.launcher import stop_by_signals
 from prl.suite import SUITE
 
+# Each module has main(words), which returns the exit status or raises Error.
 _MODULES = {
     "advise": "prl.advice.command",
+    "bench": "prl.bench.command",
     "diagnose": "prl.diagnosis.command",
-    "plot": "prl.plot",
+    "difference": "prl.report.difference",
     "export": "prl.export",
+    "plot": "prl.plot",
     "report": "prl.report.command",
     "reproduce": "prl.study.reproduce",
-    "difference": "prl.report.difference",
 }
+_NEED_STUDIES = ("bench", "difference", "report", "reproduce")
+_DISTRIBUTIONS = {"yaml": "PyYAML", "markdown_it": "markdown-it-py"}
 
 
-def _run_suite(command: str, words: list[str]) -> NoReturn:
-    """Replaces this process by a command of the suite, which writes its results below the working folder."""
-    if not (SUITE / "experiments" / "studies").is_dir():
-        raise Error(f"prl {command} needs the suite's scripts, which come with a checkout or with pip install")
-    if command == "reproduce":
-        module = ["prl.study.reproduce", f"--prl={program()}", "--results=results"]
-    elif command == "bench":
-        module = ["benchmarks.command"]
-    else:
-        module = ["prl.report.command", "--installed"]
-    # The safe path keeps a user's own folders `experiments` and `plots` from standing in for the suite's.
-    # suite_path.py undoes both settings for the user's code.
-    paths = os.pathsep.join(filter(None, [str(SUITE), os.environ.get("PYTHONPATH")]))
-    variables = {**os.environ, "PYTHONPATH": paths, "PYTHONSAFEPATH": "1"}
-    os.execve(sys.executable, [sys.executable, "-m", *module, *words], variables)
+def _run(command: str, words: list[str]) -> int:
+    if command in ("train", "profile"):
+        from prl.zoo import expanded
+
+        become(program(), [command, *expanded(words)], dict(os.environ))
+    if command not in _MODULES:
+        raise Error(f"give one of the commands {', '.join(_MODULES)}")
+    if command in _NEED_STUDIES and not (SUITE / "experiments" / "studies").is_dir():
+        raise Error(f"prl {command} needs the suite's files, which come with a checkout or with pip install")
+    status: int = import_module(_MODULES[command]).main(words)
+    return status
 
 
 def main() -> None:
-    command, *words = sys.argv[1:]
+    command, *words = sys.argv[1:] or [""]
     stop_by_signals()
     try:
-        if command in ("train", "profile"):
-            from prl.zoo import expanded
-
-            become(program(), [command, *expanded(words)], dict(os.environ))
-        if command not in _MODULES:
-            _run_suite(command, words)
-        sys.exit(import_module(_MODULES[command]).main(words))
+        sys.exit(_run(command, words))
     except Error as error:
         message, status = str(error), error.status
     except ModuleNotFoundError as error:
-        package = str(error.name).partition(".")[0].replace("yaml", "PyYAML")
+        module = str(error.name).partition(".")[0]
+        package = _DISTRIBUTIONS.get(module, module)
         message, status = f"{command} needs {package}: {sys.executable} -m pip install {package}", 1
+    except BrokenPipeError:
+        # Whoever read the output has left, and Python would complain again when it flushes at the exit.
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+        sys.exit(1)
     except OSError as error:
         message, status = f"{error.filename or 'writing'}: {error.strerror or error}", 1
     except KeyboardInterrupt:

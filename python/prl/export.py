@@ -20,7 +20,6 @@ from prl.own_files import check_own
 from prl.policy_file import PolicyFile, read_policy_file
 from prl.redaction import redacted
 from prl.stored_module import StoredTensor, state_dict_of
-from prl.suite_path import prefer_users_modules
 from prl.table_rows import TableRows
 
 # What writes the format that a suffix stands for.
@@ -77,7 +76,6 @@ def _check_module(file: PolicyFile, network: str | None, arguments: list[str]) -
         raise Error("--network and --network-arg are for a policy with a PyTorch module, which --network must name")
     from prl.module_policy import load_module  # imports PyTorch
 
-    prefer_users_modules()
     with warnings.catch_warnings(record=True) as caught:
         try:
             load_module(file, network, arguments)

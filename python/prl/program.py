@@ -9,7 +9,7 @@ from prl.errors import Error
 from prl.executable import become, checked_program, interpreter, program, variables
 
 __all__ = ["become", "checked_program", "interpreter", "main", "program", "variables"]
-_PYTHON_COMMANDS = ("advise", "diagnose", "plot", "export", "reproduce", "report", "bench")
+_PYTHON_COMMANDS = ("advise", "diagnose", "plot", "export", "reproduce", "report", "difference", "bench")
 
 
 def main() -> None:

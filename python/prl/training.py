@@ -15,7 +15,7 @@ from typing import Any
 from prl import keyword_arguments, network_factory
 from prl.env_host import caller, pickled
 from prl.errors import Error
-from prl.program import checked_program, variables
+from prl.executable import checked_program, variables
 from prl.records import Record, load_record, read_json
 from prl.sb3_keywords import ALGORITHMS, KEYWORDS, translated
 

@@ -1,13 +1,7 @@
 """The layer check finds what points the wrong way, and the released names still lead somewhere."""
 
-import re
-import subprocess
-
 import pytest
 from check_include_layers import faults
-from history import skip_without_commit
-
-from prl.study.planning.study import ROOT
 
 
 @pytest.mark.parametrize(
@@ -46,30 +40,3 @@ def test_a_folder_of_the_runner_includes_only_those_below(tmp_path, file, header
         (tmp_path / name).touch()
     (tmp_path / file).write_text(f'#include "{header}"')
     assert (faults(tmp_path) == []) == allowed
-
-
-# Headers that were removed with their code. No manual showed them.
-REMOVED = {
-    "envs/external/step_timer.hpp",
-    "envs/runtime/scale_watch.hpp",
-    "runner/cli/blocking_interpreters.hpp",
-    "runner/trainers/sample_means.hpp",
-}
-
-
-@pytest.mark.parametrize("release", sorted(folder.name for folder in ROOT.glob("tests/stored/*/")))
-def test_every_released_header_is_there_or_forwarded(tmp_path, release):
-    script = tmp_path / "forward.cmake"
-    module = (ROOT / "cmake/ReleasedHeaders.cmake").read_text()
-    script.write_text(re.sub(r"target_include_directories.*", "", module))
-    subprocess.run(["cmake", "-P", script], cwd=tmp_path, check=True)
-    skip_without_commit(release)
-    files = subprocess.check_output(["git", "ls-tree", "-r", "--name-only", release], cwd=ROOT, text=True)
-    for name in re.findall(r"^(?:core|envs|device|algorithms|parallel|runner|benchmarks)/.*\.hpp$", files, re.M):
-        if name in REMOVED:
-            continue
-        forwarded = tmp_path / "released" / name
-        targets = re.findall('"(.*)"', forwarded.read_text()) if forwarded.exists() else [name]
-        assert targets and all((ROOT / target).is_file() for target in targets), name
-        # An installation puts both in one folder, where one would overwrite the other.
-        assert not (forwarded.exists() and (ROOT / name).exists()), name

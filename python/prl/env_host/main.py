@@ -27,7 +27,6 @@ from prl.env_host.connection import (
 from prl.env_host.errors import CrashError, explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
 from prl.env_host.mujoco_timers import stop_mujoco_timers
-from prl.suite_path import prefer_users_modules
 
 if TYPE_CHECKING:
     from prl.env_host.instance_processes import InstanceProcesses
@@ -178,7 +177,6 @@ def main(words: Sequence[str]) -> None:
     name, count, *arguments = words
     prepare_process()
     keep_mujoco_log_off_disk()
-    prefer_users_modules()
     script_names.take_over_main()
     with contextlib.ExitStack() as closing:
         try:

@@ -17,7 +17,6 @@ from prl.env_host import caller
 from prl.env_host.errors import explain
 from prl.env_host.mujoco_log import keep_mujoco_log_off_disk
 from prl.measuring import turns
-from prl.suite_path import prefer_users_modules
 
 _RUNNERS = {"sb3": "prl.trainers.sb3", "gymnasium": "prl.trainers.vector_loop"}
 _PACKAGES = {"sb3": ("stable-baselines3", "torch"), "gymnasium": ("gymnasium", "torch")}
@@ -51,7 +50,6 @@ def _trial(code: str, job: dict[str, Any]) -> dict[str, Any]:
 
 
 def main() -> None:
-    prefer_users_modules()
     sys.path.insert(0, os.getcwd())
     keep_mujoco_log_off_disk()
     if caller.VARIABLE in os.environ:
