@@ -260,8 +260,6 @@ def _with_study(task: Task, study: Study, only: str) -> Task:
     check_output(task.output, study)
     # The runs start in the study's folder, and must find the same modules there.
     paths = [os.path.abspath(path) for path in os.environ.get("PYTHONPATH", "").split(os.pathsep) if path]
-    if any(cell.program for cell in study.cells):
-        paths.append(str(SUITE))
     if paths:
         os.environ["PYTHONPATH"] = os.pathsep.join(paths)
     print(f"checking the options in {study.path}", flush=True)

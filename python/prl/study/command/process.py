@@ -19,7 +19,6 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 
 from prl.process_tree import descendants, proportional_bytes, runnable_threads
-from prl.suite_path import remove_suite_from
 
 _PR_SET_PDEATHSIG = 1
 _PR_SET_CHILD_SUBREAPER = 36
@@ -28,13 +27,6 @@ TRACEBACK = "Traceback (most recent call last)"
 _GRACE_SECONDS = 3.0  # the time that an interrupted command gets to write its last events
 _POLL_SECONDS = 0.05
 _SAMPLING_SHARE = 0.01  # the share of one core that each sampling thread may use
-
-
-def _users_environment() -> dict[str, str]:
-    """The environment without the suite's own import settings, which would hide a script's local modules."""
-    variables = dict(os.environ, PYTHONUNBUFFERED="1")
-    remove_suite_from(variables)
-    return variables
 
 
 def _repeat(sample: Callable[[], None], ended: threading.Event) -> None:
@@ -101,8 +93,9 @@ class Launch:
         termios.tcsetwinsize(terminal, (24, 500))
         errors, pipe = os.pipe()
         self._streams = {output: "stdout", errors: "stderr"}
+        variables = dict(os.environ, PYTHONUNBUFFERED="1")
         process = subprocess.Popen(
-            words, env=_users_environment(), stdin=subprocess.DEVNULL, stdout=terminal, stderr=pipe, process_group=0
+            words, env=variables, stdin=subprocess.DEVNULL, stdout=terminal, stderr=pipe, process_group=0
         )
         os.close(terminal)
         os.close(pipe)
