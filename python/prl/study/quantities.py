@@ -153,6 +153,19 @@ def _step_bytes(record: Record) -> float:
     return float(sent / record["counts"]["environment_steps"])
 
 
+def _step_bytes_of_all_workers(record: Record) -> float:
+    """The bytes that all workers send for each environment step.
+
+    Synchronous learners each count what they send, and the record has worker 0's count. Peers all send as much as it
+    does, whereas a server receives as much as it sends. Any other record already has the traffic of all workers.
+    """
+    configuration = record["configuration"]
+    if configuration["schedule"] != "lock-step" or configuration["agreement"] == "none":
+        return _step_bytes(record)
+    senders = 2 if configuration["agreement"] == "server" else configuration["workers"]
+    return float(senders * _step_bytes(record))
+
+
 def communication_share(time: str, record: Record) -> float:
     """The share of worker 0's time in communication. `time` is transfer_seconds or waiting_seconds."""
     spent = sum(counts[time] for counts in record["communication"].values())
@@ -370,6 +383,7 @@ _STANDARD: dict[str, tuple[kinds.QuantityKind, Function]] = {
     "evaluating_share": (kinds.TIME_SHARE, partial(_phase_share, ("evaluate",))),
     "steps_per_second_from_launch": (kinds.WHOLE_RUN_SPEED, _steps_per_second_from_launch),
     "step_bytes": (kinds.BYTES, _step_bytes),
+    "step_bytes_of_all_workers": (kinds.BYTES, _step_bytes_of_all_workers),
     "last_return": (kinds.RETURN, _last_return),
     "last_error": (kinds.DEVIATION, itemgetter("error")),
     "worker_steps_per_second": (kinds.SPEED, _worker_steps_per_second),

@@ -26,7 +26,7 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
-from prl.program import interpreter
+from prl.executable import interpreter
 from prl.study.command.cell import PROGRAM
 from prl.study.machine.interpreter import describe_interpreter
 from prl.study.machine.software import is_mujoco_task
