@@ -71,3 +71,6 @@ def exchange_seconds(record: Record, form: str, workers: int) -> float:
 def encoded_over_plain(record: Record, codec: str, workers: int) -> float:
     """The time of an exchange with the codec, divided by that of the direct all-reduce in the same launch."""
     return exchange_seconds(record, codec, workers) / exchange_seconds(record, "direct", workers)
+
+
+link = __import__("sys").modules[__name__]
