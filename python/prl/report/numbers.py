@@ -50,11 +50,14 @@ class Number:
 
     @property
     def _decimals(self) -> int:
-        """The decimals of the value and its interval. A value of 0 or infinity has none, so the larger end decides."""
+        """The decimals of the value and its interval. They follow the interval's width where that is the larger."""
         if self.decimals is not None:
             return self.decimals
-        ends = [self.estimate.high, self.estimate.low] if self.estimate else []
-        for figure in (self.value, *ends):
+        sizes = [self.value]
+        if estimate := self.estimate:
+            reach = min(estimate.value - estimate.low, estimate.high - estimate.value)
+            sizes = [reach if reach > abs(self.value) else self.value, self.value, estimate.high, estimate.low]
+        for figure in sizes:
             if figure and math.isfinite(figure):
                 return max(0, self.digits - 1 - math.floor(math.log10(abs(self.scale * figure))))
         return 0

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import fnmatch
 import re
 import tomllib
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from functools import cache
 from typing import Annotated, Any, Self
 
@@ -84,13 +85,25 @@ def claims_of(data: Mapping[str, Any]) -> dict[str, Claim]:
             claims[name] = Claim.model_validate(keys)
         except ValidationError as error:
             fault = error.errors()[-1]
-            place = ".".join(str(step + 1 if isinstance(step, int) else step) for step in ("claim", name, *fault["loc"]))
+            place = ".".join(
+                str(step + 1 if isinstance(step, int) else step) for step in ("claim", name, *fault["loc"])
+            )
             message = fault["msg"].removeprefix("Value error, ")
             if fault["type"] == "extra_forbidden":
                 known = (Claim if len(fault["loc"]) == 1 else Part).model_fields
                 message = f"this key is unknown; give one of {', '.join(known)}"
             raise ValueError(f"{place}: {message}") from None
     return claims
+
+
+def check_ids(claims: Mapping[str, Claim], comparisons: Collection[str]) -> None:
+    """Raises ValueError for a limit on an estimate that none of these comparisons makes."""
+    for name, claim in claims.items():
+        for pattern in (pattern for part in (*claim.only_if, *claim.parts) for pattern in part.ids):
+            comparison, colon, _ = pattern.partition(":")
+            if not (colon and fnmatch.filter(comparisons, comparison)):
+                known = ", ".join(sorted(comparisons))
+                raise ValueError(f"claim.{name}: '{pattern}' is no COMPARISON:SUBJECT/BASELINE with one of {known}")
 
 
 @cache

@@ -1,4 +1,4 @@
-"""The documents' own figures and claims, from documents.toml. Nothing of them is typed anywhere else."""
+"""The documents' own figures, from documents.toml. Nothing of them is typed anywhere else."""
 
 from __future__ import annotations
 
@@ -15,7 +15,6 @@ FOLDER = SUITE / "experiments"
 class Documents:
     titles: dict[str, str]
     tables: dict[str, dict[str, Any]]
-    claims: dict[str, dict[str, Any]]
     names: dict[str, str] = field(default_factory=dict)
 
     def row(self, table: str, *key: Any) -> dict[str, Any]:
@@ -36,6 +35,5 @@ def load_documents(path: Path = FOLDER / "documents.toml") -> Documents:
     return Documents(
         titles=data["documents"],
         tables={table["id"]: table for table in data["table"]},
-        claims={claim["id"]: claim for claim in data["claim"]},
         names=data.get("names", {}),
     )
