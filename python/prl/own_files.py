@@ -1,4 +1,7 @@
-"""Tells the files that a release of prl wrote from a user's, which no command may replace unless an option names it."""
+"""Tells the files that a release of prl wrote from a user's, which no command may replace unless an option names it.
+
+A file that stands alone says itself that prl wrote it. A report's folder lists its files (prl/report/output.py).
+"""
 
 from __future__ import annotations
 
@@ -13,9 +16,7 @@ _REPLACED_KINDS = (
     *("plan", "regression check", "speed targets", "verdicts"),
 )
 _RECORD_KINDS = ("train", "command", "tune", "subject", "hosts", "simulation")
-# prl removes Matplotlib's indentation. Releases up to 96d99820 did not, so their figures are known by the
-# colour of the grid or of waiting time, or by the title of speedups.svg.
-_SVG_MARKS = (b'\n<g id="figure_1">', b"#e4e7eb", b"#d0d7de", b"<!-- Speedup over serial with two workers")
+_SVG_MARK = b'\n<g id="figure_1">'  # prl removes Matplotlib's indentation
 
 
 class ForeignFileError(Error, ValueError):
@@ -46,16 +47,11 @@ def is_own(path: Path, kinds: tuple[str, ...] = _REPLACED_KINDS) -> bool:
         case ".json":
             return _is_own_json(content, kinds)
         case ".html":
-            return b"--confirmed-bg" in content  # a colour of the reports' style sheet
+            return b'<meta name="generator" content="prl">' in content
         case ".svg":
-            is_undated = b"Matplotlib" in content and b"<dc:date>" not in content
-            return is_undated and any(mark in content for mark in _SVG_MARKS)
+            return _SVG_MARK in content and b"<dc:date>" not in content
         case ".pdf":
-            # Releases up to 90f9ecc5 named no creator. They omitted the date, wrote an SVG of the same name, and
-            # embedded TrueType fonts unless --style chose others.
-            is_undated = b"Matplotlib" in content and b"/CreationDate" not in content
-            is_marked = b"/Creator (prl)" in content or b"/CIDFontType2" in content
-            return is_undated and (is_marked or is_own(path.with_suffix(".svg")))
+            return b"/Creator (prl)" in content
         case ".tex":
             return content.startswith(rb"% The preamble needs \usepackage{array,booktabs,graphicx}.")
         case ".png":

@@ -14,12 +14,13 @@ from prl.row_tables import read_with_tables
 
 Record = dict[str, Any]
 SCHEMA_VERSION = 1
+PLAN_VERSION = 2
 COMMAND = "command"  # the kind of record that `prl reproduce --command` writes
 # With these values of a command's `steps_unit`, its counts may not be the environment steps of all workers.
 UNKNOWN_UNIT = "unknown"
 REPEATED_COUNTS = "repeated"
 # The newest version of each kind whose layout has changed. Its earlier versions still open.
-_NEWEST_VERSION = {"diagnosis": 2, "regression check": 2}
+_NEWEST_VERSION = {"diagnosis": 2, "plan": PLAN_VERSION, "regression check": 2}
 
 
 def read_json(path: str | os.PathLike[str], parse: Callable[[str], Any] = json.loads) -> Record:
@@ -28,9 +29,9 @@ def read_json(path: str | os.PathLike[str], parse: Callable[[str], Any] = json.l
     except OSError as error:
         raise Error(f"{path} cannot be read: {error.strerror}") from None
     except (ValueError, RecursionError) as error:
-        raise Error(f"{path} is not JSON: {error}") from None
+        raise Error(f"{path} is torn or not JSON: {error}") from None
     if not isinstance(document, dict):
-        raise Error(f"{path} was not written by prl")
+        raise Error(f"{path} is a foreign file, which was not written by prl")
     return document
 
 
@@ -39,7 +40,7 @@ def load_record(path: str | os.PathLike[str]) -> Record:
     # The stored results keep their curves as tables.
     record = read_json(path, read_with_tables)
     if "kind" not in record:
-        raise Error(f"{path} is no record: give a file that --record wrote")
+        raise Error(f"{path} is a foreign file and no record: give a file that --record wrote")
     version = record.get("schema_version")
     newest = _NEWEST_VERSION.get(str(record["kind"]), SCHEMA_VERSION)
     if version not in range(1, newest + 1):

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
 from typing import Any
 
+from prl.report.carried_over import Entry
 from prl.report.declared_tables import filled_table
 from prl.report.estimates.estimates import Estimates
 from prl.report.estimates.export import declared_estimates
@@ -16,7 +17,7 @@ from prl.report.records import Record, RecordSet
 from prl.report.sentences import filled
 from prl.report.tables import Table
 from prl.statistics import Estimate
-from prl.study.functions import report_function
+from prl.study.functions import functions_of, report_function
 from prl.study.planning.study import Study
 
 
@@ -30,6 +31,9 @@ class StudyResults:
         self.parameters = study.parameters
         self.records = results.records.as_measured(study.name)
         self.estimator = Estimates(results.records)
+        entry = results.plan.get("studies", {}).get(study.name, {})
+        self.is_built_in = bool(entry.get("built_in"))
+        self.is_retired = bool(entry.get("retired"))  # whether only the plan describes it, and no file
         self._tables: dict[str, Table | None] = {}
 
     def full_name(self, cell: str) -> str:
@@ -94,6 +98,23 @@ class StudyResults:
                 found.setdefault(estimate.id, estimate)
         return found
 
+    @cached_property
+    def carried_over(self) -> list[Entry]:
+        """Its rows of the folder's earlier estimates.json that are not computed now."""
+        rows = [row for name, row in self.results.earlier.items() if name.partition(".")[0] == self.name]
+        return [row for row in rows if row["id"] not in self.estimates]
+
+    @property
+    def lost_comparisons(self) -> list[str]:
+        """Those that have runs, but neither their functions nor estimates that were carried over."""
+        carried = {row["id"].partition(":")[0] for row in self.carried_over}
+        lost = []
+        for declaration in self.file.declarations:
+            lacks_function = any(name in self.missing_functions for name in functions_of(declaration).values())
+            if lacks_function and declaration.id not in carried and declaration.rows(self.records.runs):
+                lost.append(declaration.id)
+        return list(dict.fromkeys(lost))
+
     def by_id(self, name: str) -> Measured | None:
         """The estimate whose id is the study's name, a dot and `name`."""
         return self.estimates.get(f"{self.name}.{name}")
@@ -130,8 +151,9 @@ class StudyResults:
 class Results:
     """The studies of a results folder. Each estimate is computed when it is first asked for."""
 
-    def __init__(self, records: RecordSet):
+    def __init__(self, records: RecordSet, earlier: Mapping[str, Entry] | None = None):
         self.records = records
+        self.earlier = earlier or {}  # the rows of the folder's estimates.json by id
         self.plan = records.plan
         self.studies = {name: StudyResults(self, study) for name, study in records.studies.items()}
 
@@ -150,5 +172,5 @@ class Results:
 
     @cached_property
     def estimates(self) -> list[Measured]:
-        """The rows of estimates.json."""
+        """The rows of estimates.json, without those that are carried over."""
         return [estimate for study in self.studies.values() for estimate in study.estimates.values()]

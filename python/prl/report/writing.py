@@ -10,34 +10,39 @@ from pathlib import Path
 from typing import Any
 
 from prl.records import void_timings
+from prl.report.carried_over import earlier_estimates
 from prl.report.claims import verdicts_document
 from prl.report.estimates.export import estimates_document
-from prl.report.output import json_bytes, write_files
+from prl.report.output import REPORT, json_bytes, listed_pages, write_parts
 from prl.report.pages import Files, page_files, screen_text
 from prl.report.records import load_records
 from prl.report.records.archive import records_in, unpacked
 from prl.report.records.lazy_record import read_lazily
 from prl.report.render.processes import results_of_jobs
+from prl.report.render.terminal import WIDTH
 from prl.report.results import Results
-from prl.study.planning.quick import is_quick
+from prl.study.planning.quick import GRID_STUDY, is_in_grid, is_quick
 from prl.study.planning.study import load_study
 
 # A page's template, and what the template gets beside `results`.
 Pages = dict[str, tuple[str, dict[str, Any]]]
+_QUICK_WIDTH = 80  # the README shows this screen
 
 
 @contextmanager
-def opened(folder: Path, study_file: Path | None = None) -> Iterator[Results]:
+def opened(folder: Path, study_file: Path | None = None, output: Path | None = None) -> Iterator[Results]:
     """The results in a folder or an archive. `study_file` takes the place of the stored study of its name."""
+    stored = records_in(folder)
     # A record is read when it is first used, so archives stay unpacked until the end.
-    with unpacked(records_in(folder)) as files:
+    with unpacked(stored) as files:
         records = replace(load_records(files, read_lazily), folder=files)
         if study_file:
             name = _stored_name(study_file, list(records.studies))
             is_built_in = records.plan["studies"][name].get("built_in")
             study = load_study(study_file, outside=not is_built_in, name=name)
             records = replace(records, studies=records.studies | {name: study})
-        yield Results(records)
+        own = [files, stored.parent] if stored.name.removesuffix(".tar.xz") == "records" else [files]
+        yield Results(records, earlier_estimates(records.plan, own, output))
 
 
 def _stored_name(study_file: Path, names: list[str]) -> str:
@@ -57,24 +62,35 @@ def _study_pages(results: Results, names: Sequence[str]) -> Pages:
     return pages
 
 
+def _grid_page(results: Results) -> Pages:
+    return {"grid": ("grid", {})} if any(map(is_in_grid, results.records.runs)) else {}
+
+
 def _all_pages(results: Results) -> Pages:
     if is_quick(results.plan):
-        return {"report": ("quick", {}), "grid": ("quick_grid", {})}
-    if results.plan.get("only_studies") and len(results.studies) == 1:
-        return {"report": ("study", {"study": next(iter(results.studies.values()))})}
-    pages: Pages = {name: (name, {}) for name in ("report", "claims", "grid", "run")}
-    return pages | _study_pages(results, [study.name for study in results.measured])
+        return {"report": ("quick", {})} | _grid_page(results)
+    if len(only := results.plan.get("only_studies", ())) == 1 and only[0] in results.studies:
+        return {"report": ("study", {"study": results.studies[only[0]]})}
+    pages: Pages = {name: (name, {}) for name in ("report", "claims", "run")}
+    return pages | _grid_page(results) | _study_pages(results, [study.name for study in results.measured])
 
 
-def _files(results: Results, pages: Pages, output: Path, latex: bool) -> Files:
-    present = {str(path.relative_to(output).with_suffix("")) for path in output.glob("**/*.md")}
+def _parts(results: Results, pages: Pages, output: Path, latex: bool, present: set[str]) -> dict[str, Files]:
+    """The files of each page. It may link to the other `pages`, and to those that are `present` in the folder."""
     options = {"pages": present | pages.keys(), "latex": latex, "warning": void_timings(results.plan["machine"])}
     jobs = []
     for name, (template, data) in pages.items():
         jobs.append(partial(page_files, name, template, {"results": results, "output": output, **data}, **options))
-    files: Files = {}
-    for of_page in results_of_jobs(jobs):
-        files |= of_page
+    return {REPORT + name: files for name, files in zip(pages, results_of_jobs(jobs), strict=True)}
+
+
+def _data_files(results: Results) -> Files:
+    estimates = estimates_document(results.records, results.estimates)
+    computed = {row["id"] for row in estimates["estimates"]}
+    estimates["estimates"] += [row | {"carried_over": True} for name, row in results.earlier.items() if name not in computed]
+    files = {"estimates.json": json_bytes(estimates)}
+    if verdicts := verdicts_document(results):
+        files["verdicts.json"] = json_bytes(verdicts)
     return files
 
 
@@ -82,7 +98,8 @@ def _screen(results: Results, pages: Pages, output: Path) -> str:
     texts = []
     for name, (template, data) in pages.items():
         where = {"output": output, "path": output / f"{name}.html"}
-        texts.append(screen_text(f"screen/{template}", {"results": results, **where, **data}))
+        width = _QUICK_WIDTH if template == "quick" else WIDTH
+        texts.append(screen_text(f"screen/{template}", {"results": results, **where, **data}, width))
     return "\n\n".join(texts)
 
 
@@ -98,18 +115,16 @@ def write_report(
 
     The summary is that of the first page, or of the `printed` studies. Raises ValueError for unusable records.
     """
-    with opened(folder, study_file) as results:
+    with opened(folder, study_file, output) as results:
         all_pages = _all_pages(results)
-        is_single = len(all_pages) == 1
+        is_single = all_pages["report"][0] == "study"
         chosen = _study_pages(results, only or printed)
-        files: Files = {}
         if only and not is_single:
-            pages = chosen
+            grid = _grid_page(results) if f"studies/{GRID_STUDY}" in chosen else {}
+            write_parts(output, _parts(results, chosen | grid, output, latex, listed_pages(output)))
         else:
-            pages = all_pages if is_single else all_pages | chosen
             # The estimates come first, so that the processes which draw the pages inherit them.
-            files["estimates.json"] = json_bytes(estimates_document(results.records, results.estimates))
-            if verdicts := verdicts_document(results):
-                files["verdicts.json"] = json_bytes(verdicts)
-        write_files(output, files | _files(results, pages, output, latex))
+            parts = {f"{REPORT}data": _data_files(results)}
+            parts |= _parts(results, all_pages if is_single else all_pages | chosen, output, latex, set())
+            write_parts(output, parts, whole_report=True)
         return _screen(results, chosen if chosen and not is_single else {"report": all_pages["report"]}, output)

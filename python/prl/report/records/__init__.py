@@ -10,9 +10,8 @@ from pathlib import Path
 from typing import Any
 
 from prl.report.records.archive import records_in, unpacked
-from prl.report.records.migrate import migrated
+from prl.report.records.migrate import read_plan
 from prl.report.records.stored_studies import studies_in
-from prl.study.costs import calibration
 from prl.study.machine import gpu
 from prl.study.planning.comparison import Declaration
 from prl.study.planning.study import Study
@@ -141,7 +140,7 @@ def load_records(folder: Path, read: Callable[[Path, str], Record] = read_measur
 def _load_folder(folder: Path, read: Callable[[Path, str], Record]) -> RecordSet:
     if not (folder / "plan.json").is_file():
         raise RecordError(f"{folder}/plan.json is missing: no records there; run `make reproduce` first")
-    plan = with_stale_calibrations(migrated(read_json(folder / "plan.json", "plan")))
+    plan = with_stale_calibrations(read_plan(folder))
     runs: dict[str, dict[int, Record]] = {}
     for run in plan["runs"]:
         path = folder / run["record"]
@@ -152,11 +151,9 @@ def _load_folder(folder: Path, read: Callable[[Path, str], Record]) -> RecordSet
             runs.setdefault(run["cell"], {})[run["replicate"]] = record
     failed = gpu.stand_in_cells(plan, runs) | _failed_cells(plan, runs)
     whole = {cell: of_cell for cell, of_cell in runs.items() if cell not in failed}
-    # Studies from outside the tree need no calibration.
-    latest_calibration = {} if plan.get("only_studies") else read_json(folder / calibration.FILE_NAME, "calibration")
     return RecordSet(
         plan=plan,
-        calibration=plan.get("calibration") or latest_calibration,
+        calibration=plan.get("calibration", {}),
         runs=whole,
         missing=_missing_reasons(plan, set(whole), failed),
         optimum=_read_optimum(folder, plan),

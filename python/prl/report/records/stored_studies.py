@@ -1,17 +1,20 @@
-"""The studies that a results folder stores in its plan."""
+"""The studies that a results folder stores in its plan. Nothing that they name is imported or opened."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import replace
+from dataclasses import fields, replace
 from typing import Any
 
+from prl.report.records.migrate import Plan, study_data
 from prl.study.planning.comparison import Declaration, declarations_of
+from prl.study.planning.configuration import Configuration
+from prl.study.planning.standard_comparisons import standard_comparisons
 from prl.study.planning.study import Study, stored_study
 
 
-def _planned_comparisons(plan: dict[str, Any], study: str) -> Iterator[Declaration]:
+def _planned_comparisons(plan: Plan, study: str) -> Iterator[Declaration]:
     for stored in plan.get("comparisons", ()):
         if stored.get("study") == study:
             entry = dict(stored, prefix="", id=str(stored.get("id", "")).removeprefix(f"{study}."))
@@ -19,15 +22,41 @@ def _planned_comparisons(plan: dict[str, Any], study: str) -> Iterator[Declarati
             yield from declarations_of(study, entry)
 
 
-def studies_in(plan: dict[str, Any]) -> dict[str, Study]:
+def _configuration(planned: dict[str, Any]) -> Configuration:
+    values = {"replicates": 1, "timed": False, "seconds": 0.0}
+    values |= {field.name: planned[field.name] for field in fields(Configuration) if field.name in planned}
+    keys: dict[str, Any] = {key: tuple(value) if isinstance(value, list) else value for key, value in values.items()}
+    if keys["record_kind"] != "train":
+        keys["shows"] = ()  # The standard comparisons need a training's record.
+    return Configuration(**keys | {"options": tuple(planned["options"].items())})
+
+
+def _retired_study(plan: Plan, name: str) -> Study:
+    """A study without a file: the plan's configurations and comparisons, and the standard page."""
+    cells = tuple(_configuration(cell) for cell in plan["cells"].values() if cell["study"] == name)
+    planned = tuple(_planned_comparisons(plan, name))
+    comparisons = planned + standard_comparisons(name, cells, planned)
+    study = stored_study(name, "", outside=True)
+    return replace(study, title=plan["studies"][name].get("title", name), cells=cells, comparisons=comparisons)
+
+
+def _study(plan: Plan, name: str) -> Study:
+    entry = plan["studies"][name]
+    if not re.fullmatch(r"[\w-]+", name):
+        raise ValueError(f"plan.json: {name!r} cannot be a study's name, since files are named after it")
+    if entry.get("retired"):
+        return _retired_study(plan, name)
+    study = stored_study(name, entry.get("source", ""), outside=not entry.get("built_in"))
+    if entry.get("built_in"):
+        return study
+    # The standard comparisons keep the meaning with which they were planned, and those of later releases join them.
+    planned = tuple(_planned_comparisons(plan, name))
+    ids = {declaration.id for declaration in planned}
+    later = tuple(declaration for declaration in study.comparisons if declaration.id not in ids)
+    return replace(study, comparisons=planned + later, left_out=tuple(entry.get("left_out", ())))
+
+
+def studies_in(plan: Plan) -> dict[str, Study]:
     """The plan's studies by name, in the order of their pages. Raises ValueError for one that is malformed."""
-    studies = []
-    for name, entry in plan["studies"].items():
-        if not re.fullmatch(r"[\w-]+", name):
-            raise ValueError(f"plan.json: {name!r} cannot be a study's name, since files are named after it")
-        study = stored_study(name, entry.get("source", ""), outside=not entry.get("built_in"))
-        if not entry.get("built_in"):
-            comparisons = tuple(_planned_comparisons(plan, name))
-            study = replace(study, comparisons=comparisons, left_out=tuple(entry.get("left_out", ())))
-        studies.append(study)
+    studies = [_study(plan, name) for name in plan["studies"]]
     return {study.name: study for study in sorted(studies, key=lambda study: (study.order, study.name))}

@@ -1,23 +1,21 @@
-"""Writes texts into a .tar.xz archive. It imports only the standard library, since experiments/gpu.sh uses it too."""
+"""Writes texts into a .tar.xz archive. It needs no other package, since experiments/gpu.sh uses it too."""
 
 from __future__ import annotations
 
 import io
 import lzma
-import shutil
 import tarfile
 from pathlib import Path
 
+from prl.output_file import replace_file
+
 
 def write_archive(path: Path, files: dict[str, str], preset: int = 9 | lzma.PRESET_EXTREME) -> None:
-    """Replaces `path` in one step, so that it is never half an archive."""
-    unfinished = path.with_name(f".{path.name}.tmp")
-    with lzma.open(unfinished, "wb", preset=preset) as stream, tarfile.open(fileobj=stream, mode="w") as archive:
-        if path.exists():
-            shutil.copymode(path, unfinished)
+    packed = io.BytesIO()
+    with lzma.open(packed, "wb", preset=preset) as stream, tarfile.open(fileobj=stream, mode="w") as archive:
         for name, text in sorted(files.items()):
             content = text.encode()
             member = tarfile.TarInfo(name)
             member.size = len(content)
             archive.addfile(member, io.BytesIO(content))
-    unfinished.replace(path)
+    replace_file(path, packed.getvalue())

@@ -4,7 +4,7 @@ Such a group stays in plan.json with its earlier cells and runs, so that no tabl
 entry of the plan's list `stale` names such `cells`, and has the build, machine, profile and calibrations of their runs.
 
 A configuration that fails, and that has no earlier result either, does not keep its group stale. A group that is no
-longer planned stays in the report until the rest of its study has been measured.
+longer planned stays in the report until the rest of its study has been measured, and a retired study stays for good.
 """
 
 from __future__ import annotations
@@ -14,8 +14,7 @@ from collections import defaultdict
 from pathlib import Path
 from typing import Any
 
-from prl.study.costs import calibration
-from prl.study.running.freshness import RecordError, read_json, read_measurement, write_json
+from prl.study.running.freshness import RecordError, read_measurement, write_json
 
 Plan = dict[str, Any]
 _Group = tuple[str, str]  # a study and one of its groups
@@ -55,16 +54,15 @@ def _records_of(plan: Plan) -> set[str]:
 
 def _read_plan(folder: Path) -> Plan:
     """The folder's plan, or an empty one if it has none that can be read."""
-    path = folder / "plan.json"
-    plan: Plan = {"cells": {}, "runs": [], "unavailable": {}, "failures": {}}
-    if not path.exists():
+    from prl.report.records.migrate import read_plan  # its package imports this module
+
+    plan: Plan = {"cells": {}, "runs": [], "unavailable": {}, "failures": {}, "studies": {}}
+    if not (folder / "plan.json").exists():
         return plan
     try:
-        plan |= read_json(path, "plan")
-        if "calibration" not in plan:
-            # Earlier releases keep the calibration only in a file of its own, which the next calibration replaces.
-            plan["calibration"] = read_json(folder / calibration.FILE_NAME, "calibration")
-            write_json(path, plan)
+        plan |= read_plan(folder)
+        # An older plan may rely on files that this run replaces, so its upgrade is stored first.
+        write_json(folder / "plan.json", plan)
     except RecordError as error:
         print(f"reproduce: {error}: not used", file=sys.stderr)
     return plan
@@ -83,6 +81,7 @@ class EarlierPlan:
         """Writes `plan` with the groups that it cannot replace yet, and then removes the records that it replaces."""
         present = {path.name for path in self._folder.iterdir()}
         written = self._with_earlier(plan, self._stale_cells(plan, present))
+        self._keep_studies(written, plan, present)
         if plan["optimum"] not in present and self._plan.get("optimum") in present:
             written["optimum"] = self._plan["optimum"]
         write_json(self._folder / "plan.json", written)
@@ -106,8 +105,8 @@ class EarlierPlan:
             group = group_of[run["cell"]]
             whole[group] = whole.get(group, True) and (run["record"] in present or loses_nothing)
         unfinished_studies = {study for (study, _), is_whole in whole.items() if not is_whole}
-        # Nothing replaces a study that cannot be run here any more.
-        unfinished_studies |= {group_of[name][0] for name in plan["cells"]} - {study for study, _ in whole}
+        # Nothing replaces a study that cannot be run here any more, or that has been retired.
+        unfinished_studies |= {study for study, _ in group_of.values()} - {study for study, _ in whole}
 
         current = _records_of(plan)
         changed = {group_of[run["cell"]] for run in measured if run["record"] not in current}
@@ -135,6 +134,18 @@ class EarlierPlan:
                 merged["stale"].append({key: origin.get(key, {}) for key in _ORIGIN} | {"cells": sorted(cells)})
                 left -= cells
         return merged
+
+    def _keep_studies(self, written: Plan, plan: Plan, present: set[str]) -> None:
+        """A study keeps its earlier entry while all its records are stale, if its new file lacks some of their cells."""
+        cells = written["cells"]
+        stale = {cell for origin in written["stale"] for cell in origin["cells"]}
+        fresh = {run["cell"] for run in written["runs"] if run["record"] in present} - stale
+        unknown = {cells[name]["study"] for name in stale if name in cells and name not in plan["cells"]}
+        # A user's file is what the user wants to see.
+        kept = unknown - {cells[name]["study"] for name in fresh} - set(plan.get("only_studies", ()))
+        written["studies"] = plan["studies"] | {name: entry for name, entry in self._plan["studies"].items() if name in kept}
+        earlier = [entry for entry in self._plan.get("comparisons", ()) if entry["study"] in kept]
+        written["comparisons"] = [*plan["comparisons"], *earlier]
 
     def _is_damaged(self, run: dict[str, Any]) -> bool:
         """Whether a run's record is unreadable. It would stop the report, and its build is gone, so it is dropped."""

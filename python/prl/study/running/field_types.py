@@ -119,14 +119,17 @@ _ORIGIN = _fields(
 _PLAN = _fields(
     "postponed",
     texts="optimum",
-    cells={"*": _fields("workers environments", "study group regime collect")},
+    cells={"*": _fields("workers environments", "study group regime collect", options=_fields(texts="*"))},
     runs=[_fields("replicate", "cell record kind command", expected=_fields(texts="serial digest may_differ"))],
     unavailable=_fields(texts="*"),
     failures=_fields(texts="*"),
-    studies={"*": _fields(texts="title source file", left_out=[_TEXT])},
+    studies={"*": _fields(texts="title source file", flags="built_in retired", left_out=[_TEXT])},
     only_studies=[_TEXT],
+    comparisons=[{}],
+    endings=[_fields("pairs tested_pairs", "cell against ended")],
     stale=[_ORIGIN | {"cells": [_TEXT]}],
 )
+_ESTIMATE = _fields("value? low? high? n confidence?", "id quantity basis", cells=[_TEXT], censored=[_TEXT])
 _SHAPES: dict[str, dict[str, Any]] = {
     "train": _TRAINING | {"hosts": [_TEXT], "ranks": [_fields("rank", "host", cpus=[_NUMBER])]},
     "subject": _TRAINING,
@@ -153,6 +156,8 @@ _SHAPES: dict[str, dict[str, Any]] = {
     "calibration": _CALIBRATION,
     "expected_digests": {"digests": _fields(texts="*"), "platform": {"*": _fields(texts="*")}},
     "plan": _ORIGIN | _PLAN,
+    "estimates": {"estimates": [_ESTIMATE]},
+    "written files": {"parts": {"*": _fields("*")}},
 }
 
 

@@ -18,11 +18,12 @@ from collections.abc import Container, Iterable
 from pathlib import Path
 from typing import Any
 
-from prl.study.running.field_types import wrong_field
+from prl.errors import Error
 from prl.output_file import replace_file
-from prl.row_tables import read_with_tables
+from prl.records import SCHEMA_VERSION as SCHEMA_VERSION
+from prl.records import load_record
+from prl.study.running.field_types import wrong_field
 
-SCHEMA_VERSION = 1
 _HASH_LENGTH = 10
 
 
@@ -42,10 +43,6 @@ def digest_of_sources(root: Path, patterns: Iterable[str]) -> str:
     digest = hashlib.sha256()
     for pattern in patterns:
         paths = [] if os.path.isabs(pattern) else sorted(path for path in root.glob(pattern) if path.is_file())
-        folder, name = os.path.split(pattern)
-        if not paths and folder in ("experiments", "benchmarks"):
-            # The first release's study files name sources that now lie in subfolders.
-            paths = sorted(path for path in (root / folder).rglob(name) if path.is_file() and path.suffix != ".pyc")
         if not paths:
             raise ValueError(f"the sources pattern '{pattern}' matches no file below {root}")
         for path in paths:
@@ -54,17 +51,15 @@ def digest_of_sources(root: Path, patterns: Iterable[str]) -> str:
 
 
 def read_json(path: Path, kind: str) -> dict[str, Any]:
-    """The document in `path`. Raises RecordError unless it is a whole one of this kind and schema."""
+    """The document in `path`. Raises RecordError unless it is a whole one of this kind, with fields of the right types."""
+    if not path.exists():
+        raise RecordError(f"{path} is missing")
     try:
-        data = read_with_tables(path.read_text(encoding="utf-8"))
-    except FileNotFoundError as error:
-        raise RecordError(f"{path} is missing") from error
-    except (OSError, ValueError) as error:
-        raise RecordError(f"{path} is torn or no record ({error}): delete it and measure it again") from error
-    if not isinstance(data, dict) or data.get("kind") != kind:
+        data = load_record(path)
+    except Error as error:
+        raise RecordError(str(error)) from error
+    if data["kind"] != kind:
         raise RecordError(f"{path} is a foreign file: expected a JSON record of kind '{kind}'")
-    if data.get("schema_version") != SCHEMA_VERSION:
-        raise RecordError(f"{path} has schema {data.get('schema_version')!r}, expected {SCHEMA_VERSION}")
     if fault := wrong_field(data, kind):
         raise RecordError(f"{path} is damaged ({fault})")
     return data
@@ -129,5 +124,5 @@ def write_json(path: Path, data: dict[str, Any]) -> None:
 
 
 def write_whole(path: Path, content: str | bytes) -> None:
-    """Writes to a temporary name and renames, so that no reader ever sees half a file."""
+    """replace_file() for text too."""
     replace_file(path, content.encode() if isinstance(content, str) else content)

@@ -6,6 +6,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
+from prl.records import PLAN_VERSION
 from prl.study.costs import calibration
 from prl.study.planning.omitted_values import path_from
 from prl.study.planning.runs import Stage, plan_document
@@ -51,7 +52,8 @@ def plan_of(task: Task, stages: list[Stage], execution: Execution, costs: Costs)
     document["optimum"] = "" if task.outside else task.optimum_record().name
     document["reinforce"] = costs.reinforce
     document["calibration"] = read_json(task.records / calibration.FILE_NAME, "calibration") if task.calibrates else {}
-    document["comparisons"] = [asdict(declared) for study in task.studies for declared in study.comparisons]
+    document["schema_version"] = PLAN_VERSION
+    document["comparisons"] = [asdict(declared) for declared in task.outside.comparisons] if task.outside else []
     for study in task.studies:
         for part, entries in study.plan(task.build).items():
             document[part].update(entries)
@@ -69,7 +71,7 @@ def plan_of(task: Task, stages: list[Stage], execution: Execution, costs: Costs)
     document["studies"] = {study.name: {"source": study.source, "built_in": True} for study in task.studies}
     if task.outside:
         left_out = [postponed_text(execution)] if execution.postponed else []
-        document["studies"] = {task.outside.name: _study_entry(task.outside, task.output, left_out)}
+        document["studies"][task.outside.name] = _study_entry(task.outside, task.output, left_out)
         document["only_studies"] = [task.outside.name]
         document["gpus"] = list(task.build.gpus)
     return document
