@@ -20,8 +20,10 @@ AUTO = "auto"
 Curve = dict[int, Measured]  # speedups by the number of workers, which includes a pipeline's learner
 
 
-def curves_of(study: StudyResults) -> dict[str, Curve]:
+def curves_of(study: StudyResults | None) -> dict[str, Curve]:
     """By the label of their mode. `--workers auto` stands at the most threads that it could choose."""
+    if study is None:
+        return {}
     labels = {mode.name: mode.label for mode in MODES}
     curves: dict[str, Curve] = {label: {} for label in (*labels.values(), AUTO)}
     prefix = f"{study.name}.{CURVE_GROUP}-"

@@ -8,12 +8,14 @@ from statistics import fmean, median
 
 from prl.core_distance import PLACEMENTS, placements
 from prl.measuring.estimates import FEWEST
+from prl.modes import with_usual_spelling
 from prl.report import numbers
 from prl.report.estimates.estimates import Estimates
 from prl.report.estimates.measured import Measured
 from prl.report.estimates.native import native_speedups
 from prl.report.records import RecordSet
 from prl.report.tables import Code, Row, Table
+from prl.study.running.digest_check import Mismatch
 
 NOTABLE_STEAL = 0.05
 _FEWEST_PAIRS_TO_SPLIT = 13
@@ -36,8 +38,13 @@ def failures(records: RecordSet) -> list[Failure]:
     return list(first.values())
 
 
-def commands(failed: Iterable[Failure]) -> str:
-    return "\n".join(failure.command for failure in failed)
+def commands(runs: Iterable[Failure | Mismatch]) -> str:
+    return "\n".join(with_usual_spelling(run.command) for run in runs)
+
+
+def cores_and_cpu(records: RecordSet) -> str:
+    cores = "1 core" if records.usable_cores == 1 else f"{records.usable_cores} cores"
+    return f"{cores} of {records.plan['machine']['cpu']}"
 
 
 def versions(records: RecordSet) -> dict[str, str]:

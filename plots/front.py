@@ -1,0 +1,58 @@
+"""What the first page of a whole report and of a quick run share: the headline, and the rows that did not run."""
+
+from __future__ import annotations
+
+from prl.report import numbers
+from prl.report.results import Results
+from prl.report.standard.whole_runs import Training, WholeRun, trainings_of
+from prl.report.tables import Row, Table
+from prl.study.machine.software import NO_GPU
+from prl.study.planning.quick import STOPWATCH_STUDY
+from prl.study.running.digest_check import learns_on_gpu
+
+_SIGNS = {"collect": "#", "learn": "=", "evaluate": ".", "other": "-"}
+_BAR_LETTERS = 42
+
+
+def timed_trainings(results: Results) -> list[Training]:
+    """The stopwatch's whole trainings. The first is the headline."""
+    study = results.studies.get(STOPWATCH_STUDY)
+    return trainings_of(study) if study else []
+
+
+def _bar(run: WholeRun, letters_per_second: float) -> str:
+    bar = ""
+    elapsed = 0.0
+    for phase, seconds in run.phases.items():
+        elapsed += seconds
+        bar = bar.ljust(round(elapsed * letters_per_second), _SIGNS[phase])
+    return bar
+
+
+def bars_table(training: Training) -> Table:
+    """Where each mode spent its seconds, as bars of letters for a terminal."""
+    letters_per_second = _BAR_LETTERS / max(run.seconds for run in training.runs)
+    rows = []
+    for run in training.runs:
+        ratios = [numbers.fixed(ratio, 2, interval=False) if ratio else "" for ratio in (run.speedup, run.limit)]
+        rows.append(Row([run.label, _bar(run, letters_per_second), numbers.fixed(run.seconds, 1), *ratios]))
+    rows += [row for row in training.table.rows if row.not_run]
+    legend = ", ".join(f"{sign} {phase}" for phase, sign in _SIGNS.items())
+    return Table("bars", ["mode", legend, "seconds", "speedup", "limit"], rows)
+
+
+def left_out(results: Results) -> dict[str, list[str]]:
+    """The parts of a run that lack rows, by the reason. The headline's own table names a missing GPU."""
+    records = results.records
+    has_mpi = any(records.plan["cells"][name]["collect"] == "mpi" for name in records.runs)
+    parts: dict[str, dict[str, None]] = {}
+    for name, reason in records.missing.items():
+        cell = records.plan["cells"][name]
+        part = cell.get("title") or cell["group"]
+        if learns_on_gpu(cell):
+            part = "GPU"
+        elif cell["collect"] == "mpi" and not has_mpi:
+            part = "MPI"
+        if reason != NO_GPU:
+            parts.setdefault(reason.removesuffix("."), {})[part] = None
+    return {reason: list(names) for reason, names in parts.items()}
