@@ -4,12 +4,14 @@ import math
 
 import numpy as np
 import pytest
-from scipy import stats
+from given_results import records_of
+from scipy import optimize, stats
 
-from prl.measuring.estimates import independent_values
+from prl.measuring.estimates import ERROR, independent_values, speedup
 from prl.report.estimates.checks import OUT_OF_TURN
 from prl.report.estimates.estimates import Estimates
-from prl.report.records import RecordSet
+from prl.report.estimates.pairing import typical_timing
+from prl.statistics import Estimate
 from prl.study.planning.comparison import declarations_of
 
 SPEEDUP = {"id": "speedup", "quantity": "steps_per_second", "subjects": "fast", "baseline": "serial"}
@@ -17,8 +19,7 @@ SPEEDUP = {"id": "speedup", "quantity": "steps_per_second", "subjects": "fast", 
 
 def measured(entry, runs, **plan):
     (declaration,) = declarations_of("mine", entry)
-    records = RecordSet(plan, {}, {f"mine.{cell}": dict(enumerate(own, 1)) for cell, own in runs.items()}, {}, None)
-    return Estimates(records).rows(declaration)[0]
+    return Estimates(records_of(runs, **plan)).rows(declaration)[0]
 
 
 def timed(speeds, start=0.0):
@@ -52,6 +53,41 @@ def test_runs_that_did_not_take_turns_are_no_pair(in_turn, pairs, faults):
     fast = timed([2.0] * in_turn, 1) + timed([1.0] * (14 - in_turn), 2000)
     found = measured(SPEEDUP, {"fast": fast, "serial": timed([1.0] * 14)})
     assert (found.n, found.faults, found.value == 2) == (pairs, faults, not faults)
+
+
+DRAWS = 2000
+BIMODAL_MEDIAN = optimize.brentq(lambda x: 0.8 * stats.norm.cdf(x, 1, 0.03) + 0.2 - 0.5, 0.8, 1.2)
+
+
+def drawn_speeds(shape, n, seed):
+    generator = np.random.default_rng(seed)
+    if shape == "lognormal":
+        return generator.lognormal(0, 0.5, (DRAWS, n))
+    slow = generator.random((DRAWS, n)) < (0.2 if shape == "bimodal" else 0)
+    return generator.normal(1, 0.03, (DRAWS, n)) * np.where(slow, 0.5, 1)
+
+
+def coverage(estimates, truth):
+    return np.mean([estimate.low <= truth <= estimate.high for estimate in estimates])
+
+
+@pytest.mark.parametrize("n", [5, 9, 10])
+@pytest.mark.parametrize(("shape", "truth"), [("normal", 1), ("lognormal", 1), ("bimodal", BIMODAL_MEDIAN)])
+def test_intervals_of_speeds_and_speedups_cover_92_percent(shape, truth, n):
+    assert 0.92 <= coverage(map(typical_timing, drawn_speeds(shape, n, 1)), truth) <= 0.99
+    pairs = zip(3 * drawn_speeds(shape, n, 2), drawn_speeds(shape, n, 3), strict=True)
+    assert 0.92 <= coverage((speedup(fast, slow, error=ERROR) for fast, slow in pairs), 3) <= 0.99
+
+
+def test_nine_launches_tolerate_a_slow_one():
+    assert typical_timing([104, 108, 50, 105, 102, 107, 101, 106, 103]) == Estimate(104, 101, 107, 9)
+
+
+@pytest.mark.parametrize(("returns", "steps"), [("1011110111110", 8), ("0001111", math.inf), ("11111", 1)])
+def test_a_target_is_reached_where_five_evaluations_in_a_row_begin(returns, steps):
+    curve = [{"steps": at, "evaluation_return": int(value)} for at, value in enumerate(returns, 1)]
+    entry = {"id": "held", "quantity": "steps_to_target", "estimator": "median", "subjects": "a"}
+    assert measured(entry | {"arguments": {"target": 1}}, {"a": [{"curve": curve}]}).value == steps
 
 
 def learning(held_from):

@@ -1,30 +1,24 @@
 """No page shows a number with an interval for a target that at least half of the seeds missed."""
 
 import math
-import re
 
 import pytest
-from plots.pages.outline import findings
-from plots.render.cells import NOT_REACHED, NOTHING
-from plots.render.data import table_csv
-from plots.render.formats import estimate_cells, with_interval
-from plots.render.markdown import render_markdown
-from plots.tables.declared import filled_table
-from plots.verdicts import Kind, judge_above
-from plots.verdicts.evidence import evidence_of
+from given_results import records_of
 
+from prl.report.claims import evidence_of
 from prl.report.estimates.estimates import Estimates
-from prl.report.estimates.measured import Measured
-from prl.report.records import RecordSet
+from prl.report.numbers import number
+from prl.report.render.csv_file import table_csv
+from prl.report.sentences import filled
+from prl.report.tables import Row, Table
+from prl.study.claims import Claim, Part
 from prl.study.planning.comparison import declarations_of
-from prl.study.planning.page import Outline
-from prl.study.planning.table import tables_of
 
 SEEDS = 14
 COMPARISONS = [
     {"quantity": "restricted_steps_to_target", "estimator": "ratio_of_means"},
     {"quantity": "restricted_steps_to_target", "estimator": "difference_of_means"},
-    {"quantity": "plots.verdicts.rules:restricted_seconds_to_target", "inverse": True},
+    {"quantity": "plots.common:restricted_seconds_to_target", "inverse": True},
     {"quantity": "steps_to_target", "estimator": "ratio_of_medians"},
     {"quantity": "seconds_to_target", "inverse": True},
 ]
@@ -41,8 +35,8 @@ def run(held_from):
 def records_with(**misses):
     runs = {}
     for cell, missed in misses.items():
-        runs[f"mine.{cell}"] = {seed: run(math.inf if seed <= missed else 100 * seed) for seed in range(1, SEEDS + 1)}
-    return RecordSet({}, {}, runs, {}, None)
+        runs[cell] = [run(math.inf if seed <= missed else 100 * seed) for seed in range(1, SEEDS + 1)]
+    return records_of(runs)
 
 
 def compared(keys, subject_misses, baseline_misses):
@@ -56,12 +50,10 @@ def compared(keys, subject_misses, baseline_misses):
 @pytest.mark.parametrize("misses", [(7, 0), (0, 7), (14, 14)])
 def test_half_of_the_seeds_missing_leaves_no_figure(keys, misses):
     estimate = compared(keys, *misses)
-    shown = with_interval(estimate)
-    assert shown.startswith(NOT_REACHED)
-    assert (shown == NOT_REACHED) == (misses[0] > 0)
-    assert estimate_cells(estimate)[:2] == (shown, NOTHING)
-    assert evidence_of("", "", estimate, judge_above(estimate, 1)).figure == shown
-    assert findings(Outline(findings=["It took {cost:a/b}."]), "mine", [estimate]) == []
+    assert not any(letter.isdigit() for letter in str(number(estimate)))
+    assert ("subject" in estimate.unreached) == (misses[0] > 0)
+    assert table_csv(Table("t", ["cost"], [Row([estimate])])).splitlines()[1].startswith(",,,")
+    assert filled("It took {cost}.", lambda _: estimate) == ""
 
 
 @pytest.mark.parametrize("keys", COMPARISONS)
@@ -69,35 +61,14 @@ def test_fewer_misses_leave_the_figure_and_its_interval(keys):
     estimate = compared(keys, 5, 5)
     assert math.isfinite(estimate.value)
     assert estimate.low <= estimate.value <= estimate.high
-    assert ("[" in with_interval(estimate)) == ((estimate.low, estimate.high) != (0, math.inf))
+    assert ("[" in str(number(estimate))) == ((estimate.low, estimate.high) != (0, math.inf))
 
 
 def test_the_length_of_the_runs_refutes_no_large_cost():
     estimate = compared(COMPARISONS[0], SEEDS, 0)
-    assert judge_above(estimate, 2).kind is Kind.CONFIRMED
-    assert judge_above(estimate, 100).kind is Kind.INCONCLUSIVE
-
-
-def test_a_table_and_its_csv_file_have_words_or_a_bound():
-    columns = [
-        {"heading": "mean", "quantity": "restricted_steps_to_target", "estimator": "mean", "interval": "inline"},
-        {"heading": "median", "quantity": "steps_to_target", "estimator": "censored_median", "interval": "column"},
-    ]
-    entry = {"id": "steps", "title": "Steps", "target": 1, "rows": [{"cell": "a"}], "columns": columns}
-    (table,) = tables_of("mine", entry, {}, ["mine.a"])
-    text = table_csv(filled_table(table, records_with(a=8)))
-    assert text.splitlines()[1] == f"{NOT_REACHED},,,> 3000,,"
-
-
-@pytest.mark.parametrize("interval", ["inline", "column"])
-def test_an_estimate_whose_interval_says_nothing_is_only_in_the_csv_file(interval, monkeypatch):
-    monkeypatch.setattr(Estimates, "measure", lambda *_: Measured(0.733, 0, math.inf, SEEDS))
-    columns = [{"heading": "speed", "quantity": "steps_per_second", "interval": interval}]
-    entry = {"id": "speed", "title": "Speed", "rows": [{"cell": "a"}], "columns": columns}
-    (declared,) = tables_of("mine", entry, {}, ["mine.a"])
-    table = filled_table(declared, records_with(a=0))
-    assert table_csv(table).splitlines()[1] == "0.733,0.000,∞"
-    assert not re.search("0.733|∞", render_markdown([table]))
+    parts = [Part(of=["cost"], above=limit) for limit in (2.0, 100.0)]
+    claim = Claim(summary="", parts=parts)
+    assert [evidence_of(claim, part, estimate).verdict for part in parts] == ["confirmed", "inconclusive"]
 
 
 def test_one_entry_declares_a_comparison_at_several_targets():

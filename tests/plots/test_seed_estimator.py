@@ -1,10 +1,10 @@
 """The paired estimator of modes that learn differently, against SciPy's t interval."""
 
 import math
-from types import SimpleNamespace
 
 import numpy as np
 import pytest
+from given_results import records_of
 from scipy import stats
 
 from prl.report.estimates.estimates import Estimates
@@ -30,13 +30,12 @@ def run_that_holds_from(first):
 def declared(quantity):
     entry = {"id": "ratio", "quantity": quantity, "arguments": {"target": 1, "in_a_row": 5}}
     entry |= {"subjects": "mode", "baseline": "serial", "estimator": "paired_geometric_mean"}
-    return declarations_of("s", entry)[0]
+    return declarations_of("mine", entry)[0]
 
 
 def ratio(quantity, firsts):
-    sides = {"s.mode": firsts, "s.serial": SERIAL}
-    runs = {cell: dict(enumerate(map(run_that_holds_from, seeds), 1)) for cell, seeds in sides.items()}
-    return Estimates(SimpleNamespace(runs=runs)).measure(declared(quantity), "s.mode", "s.serial")
+    runs = {"mode": map(run_that_holds_from, firsts), "serial": map(run_that_holds_from, SERIAL)}
+    return Estimates(records_of(runs)).measure(declared(quantity), "mine.mode", "mine.serial")
 
 
 @pytest.mark.parametrize("quantity", ["restricted_steps_to_target", "restricted_seconds_from_launch"])

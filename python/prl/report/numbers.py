@@ -108,7 +108,8 @@ class Number:
     @property
     def caveat(self) -> str:
         """What follows the interval, such as ' (rough)'. A failed check is named even without an interval."""
-        if self.estimate and (self.bounds or getattr(self.estimate, "faults", ())):
+        has_faults = bool(getattr(self.estimate, "faults", ()))
+        if self.estimate and (self.bounds or has_faults):
             return self.estimate.caveat
         return ""
 

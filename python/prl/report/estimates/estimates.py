@@ -1,4 +1,4 @@
-"""Turns records into the estimates that the studies declare (python/prl/study/planning/comparison.py), and checks them."""
+"""Turns records into the estimates that studies declare (prl/study/planning/comparison.py), and checks them."""
 
 from __future__ import annotations
 

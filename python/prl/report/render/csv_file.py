@@ -39,7 +39,7 @@ def _fields(found: Number, is_scaled: bool) -> list[str]:
         return [_figure(found, found.value, is_scaled), "", "", "", ""]
     if found.counts_seeds:
         return [str(round(estimate.value * estimate.n)), "", "", "", str(estimate.n)]
-    if is_unreached(estimate) and not math.isinf(estimate.value):
+    if is_unreached(estimate) and getattr(estimate, "limit", None) is None:
         return ["", "", "", "", str(estimate.n)]
     has_confidence = estimate.confidence != ROUGH and not math.isnan(estimate.low)
     figures = [_figure(found, value, is_scaled) for value in (estimate.value, estimate.low, estimate.high)]

@@ -74,7 +74,8 @@ def _line(texts: list[str], is_strong: bool = False) -> str:
 def table_latex(table: Table, label: str) -> str:
     r"""A file for \input. A paper refers to the table as \ref{tab:LABEL}."""
     layout = layout_of(table)
-    header, *rows = ([unbroken(one_line(cell)) for cell in row] for row in (layout.headings, *layout.rows))
+    header = [unbroken(one_line(heading)) for heading in layout.headings]
+    rows = [[unbroken(one_line(cell)) for cell in row] for row in layout.rows]
     columns = [list(column) for column in zip(header, *rows, strict=True)]
     widths = _widths(columns, layout.flush_right)
     types = map(_column_type, columns, widths, layout.flush_right)

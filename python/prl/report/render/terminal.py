@@ -43,14 +43,17 @@ def _column_widths(columns: list[list[str]], room: int) -> list[int]:
     return widths
 
 
-def _table(node: SyntaxTreeNode, width: int) -> str:
-    headings, *rows = (row.children for part in node.children for row in part.children)
-    columns = [list(map(_text, column)) for column in zip(headings, *rows, strict=True)]
+def _grid(columns: list[list[str]], flush_right: list[bool], width: int) -> str:
+    """A table that is too wide becomes two, which both begin with the rows' names."""
     gaps = 2 * (len(columns) - 1)
     widths = _column_widths(columns, width - gaps)
+    if sum(widths) + gaps > width and len(columns) > 2:
+        middle = (len(columns) + 1) // 2
+        first = _grid(columns[:middle], flush_right[:middle], width)
+        second = _grid([columns[0], *columns[middle:]], [flush_right[0], *flush_right[middle:]], width)
+        return f"{first}\n\n{second}"
     grid = Grid(box=_RULE_BELOW_HEADINGS, show_edge=False, pad_edge=False, padding=(0, 1, 0, 0))
-    for heading, column, letters in zip(headings, columns, widths, strict=True):
-        is_right = "right" in str(heading.attrs.get("style"))
+    for column, is_right, letters in zip(columns, flush_right, widths, strict=True):
         grid.add_column(
             Text(column[0]), justify="right" if is_right else "left", width=max(1, letters), overflow="fold"
         )
@@ -59,6 +62,12 @@ def _table(node: SyntaxTreeNode, width: int) -> str:
     written = io.StringIO()
     Console(file=written, width=max(width, sum(widths) + gaps), color_system=None).print(grid)
     return "\n".join(line.rstrip() for line in written.getvalue().splitlines())
+
+
+def _table(node: SyntaxTreeNode, width: int) -> str:
+    headings, *rows = (row.children for part in node.children for row in part.children)
+    columns = [list(map(_text, column)) for column in zip(headings, *rows, strict=True)]
+    return _grid(columns, ["right" in str(heading.attrs.get("style")) for heading in headings], width)
 
 
 def _block(node: SyntaxTreeNode, width: int) -> str:
