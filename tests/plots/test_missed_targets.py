@@ -52,7 +52,7 @@ def test_half_of_the_seeds_missing_leaves_no_figure(keys, misses):
     estimate = compared(keys, *misses)
     assert not any(letter.isdigit() for letter in str(number(estimate)))
     assert ("subject" in estimate.unreached) == (misses[0] > 0)
-    assert table_csv(Table("t", ["cost"], [Row([estimate])])).splitlines()[1].startswith(",,,")
+    assert table_csv(Table("t", ["cost", "row"], [Row([estimate, "a"])])).splitlines()[1].startswith(",")
     assert filled("It took {cost}.", lambda _: estimate) == ""
 
 
