@@ -150,5 +150,6 @@ elif [ -n "$prl" ]; then
 fi
 
 commit=$(git describe --always --dirty --exclude '*' 2>/dev/null || echo unknown)
+export PYTHONPATH="$PWD/python${PYTHONPATH:+:$PYTHONPATH}"
 exec "$python" -u -m prl.study.running.gpu_parts "${parts[@]}" --seconds "$seconds" --commit "$commit" \
   --results="$results" --output="$output"

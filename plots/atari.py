@@ -5,7 +5,7 @@ from __future__ import annotations
 from prl.report.records import Record
 from prl.study.kinds import BYTES, MILLISECONDS, TIME_SHARE, measures
 
-from .hosts import link as hosts
+from . import hosts
 
 
 def communication_seconds(record: Record) -> float:

@@ -1,13 +1,22 @@
-"""The GPU: rounds collected by a kernel beside those of the processor (D4.f2), and the kernels alone."""
+"""Rounds that a GPU collects beside those of the CPU, and the kernels alone, which experiments/gpu.sh times."""
 
 from __future__ import annotations
 
 import math
+import re
+from dataclasses import dataclass
+from typing import Any
 
+from prl.report.numbers import duration, number, percent
 from prl.report.records import Record
+from prl.report.results import StudyResults
+from prl.report.tables import Row, Table
 from prl.study.kinds import BYTES, SPEED, TIME_SHARE, measures
+from prl.study.running.gpu_result import ALL_CORES, is_stand_in
 
 from .ppo.timing import counted_seconds
+
+_SECONDS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0}
 
 
 @measures(SPEED)
@@ -40,3 +49,44 @@ def peak_memory_bytes(record: Record) -> float:
     """The most GPU memory that the run held, or nan if its record does not say."""
     peak = record.get("gpu", {}).get("peak_memory_bytes")
     return math.nan if peak is None else float(peak)
+
+
+@dataclass(frozen=True)
+class Timing:
+    """A timed row of gpu.sh's results."""
+
+    size: str  # such as environments:4096
+    seconds: float
+    rate: float
+    unit: str
+
+
+def _timings(document: dict[str, Any], name: str) -> list[Timing]:
+    """The timed rows whose names are `name`, or begin with it and a slash."""
+    found = []
+    for row in document["benchmarks"]:
+        unit = next((key for key in row if key.endswith("/s")), "")
+        if unit and row["run_type"] != "check" and re.match(re.escape(name) + r"(/|$)", row["name"]):
+            size = row["name"].removeprefix(name).lstrip("/")
+            found.append(Timing(size, row["real_time"] * _SECONDS[row["time_unit"]], float(row[unit]), unit))
+    return found
+
+
+def kernels_table(study: StudyResults) -> Table | None:
+    """Each kernel at the size that suits it best. A stand-in for a GPU gives no timings."""
+    document = study.records.gpu_kernels
+    if not document or is_stand_in(document["context"]["device"]):
+        return None
+    rows = []
+    for kernel in study.parameters["kernels"]:
+        timings = _timings(document, kernel["name"])
+        if not timings:
+            rows.append(Row([kernel["label"]], not_run="gpu.sh did not time it"))
+            continue
+        best = max(timings, key=lambda timing: timing.rate)
+        on_cpu = _timings(document, f"{ALL_CORES}/{kernel['name']}")
+        speedup = best.rate / on_cpu[0].rate if on_cpu else None
+        of_goal = percent(best.rate / kernel["to_reach"]) if "to_reach" in kernel else None
+        rate = number(best.rate, unit=best.unit)
+        rows.append(Row([kernel["label"], best.size, duration(best.seconds), rate, speedup, of_goal]))
+    return Table("", ["kernel", "size", "time", "rate", "speedup over all CPU cores", "share of our goal for an H200"], rows)

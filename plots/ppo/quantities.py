@@ -7,9 +7,10 @@ from collections.abc import Sequence
 
 from prl.report.records import Record
 from prl.study.kinds import RETURN, SECONDS, TIME_RATIO, TIME_SHARE, measures
+from prl.study.quantities import QUANTITIES
 
-from ..hosts import link as hosts
-from .timing import ALL_PURPOSES, POLICY_PURPOSES, per_round, rate, round_seconds, share
+from .. import hosts
+from .timing import ALL_PURPOSES, POLICY_PURPOSES, per_round, round_seconds, share
 
 
 @measures(SECONDS)
@@ -62,21 +63,23 @@ def exchange_share(record: Record) -> float:
 
 
 @measures(TIME_RATIO)
-def share_growth(many: Record, few: Record, doublings: int) -> float:
+def share_growth(many: Record, few: Record) -> float:
     """The growth of the transfers' share of a round for each doubling of the workers."""
+    doublings = math.log2(many["configuration"]["workers"] / few["configuration"]["workers"])
     return (share(many, POLICY_PURPOSES) - share(few, POLICY_PURPOSES)) / doublings
 
 
 @measures(SECONDS)
-def loss_seconds(parallel: Record, serial: Record, workers: int) -> float:
+def loss_seconds(parallel: Record, serial: Record) -> float:
     """Returns the seconds by which a round exceeds ideal scaling: T_W - T_1 / W, both for the same number of steps."""
-    speedup = rate(parallel) / rate(serial)
+    speedup = QUANTITIES["steps_per_second"](parallel) / QUANTITIES["steps_per_second"](serial)
+    workers: int = parallel["configuration"]["workers"]
     return round_seconds(parallel) * (1 - speedup / workers)
 
 
 @measures(TIME_RATIO)
-def loss_explained(parallel: Record, serial: Record, workers: int) -> float:
-    return transfer_seconds(parallel) / loss_seconds(parallel, serial, workers)
+def loss_explained(parallel: Record, serial: Record) -> float:
+    return transfer_seconds(parallel) / loss_seconds(parallel, serial)
 
 
 @measures(RETURN)

@@ -1,4 +1,4 @@
-"""The step cost of study `reinforce`, and the epochs that pay it.
+"""The step cost of study `reinforce`.
 
 The document's serial training takes M minutes. Ours takes seconds, so a step is given the cost T that makes the serial
 training, learner included, last as long:
@@ -15,31 +15,14 @@ from prl.study.machine.build import Build
 from prl.study.costs.calibration import StepCosts
 from prl.study.documents import Documents
 from prl.study.planning.runs import Run
-from prl.study.planning.profile import Profile
 from prl.study.planning.study import Study
 
 TABLE = "D0.reinforce"
 CALIBRATION_CELL = "reinforce.calibration"
-# The epochs that pay the step cost, as shares of all epochs. The last is held out, to check the projection.
-_PAYING_SHARES = (0.0, 0.1, 0.15, 0.2, 0.25)
-
-
-def paying_epochs(epochs: int) -> list[int]:
-    """The epochs that pay the step cost, counted from 1. Raises ValueError for too few epochs."""
-    paying = sorted({max(1, round(share * epochs)) for share in _PAYING_SHARES})
-    if len(paying) < len(_PAYING_SHARES):
-        raise ValueError(f"{epochs} epochs are too few to time {len(_PAYING_SHARES) - 1} and hold one out")
-    return paying
 
 
 def target_seconds(documents: Documents) -> float:
     return 60.0 * float(documents.row(TABLE, "serial")["minutes"])
-
-
-def amounts(profile: Profile) -> dict[str, Any]:
-    paying = paying_epochs(profile.reinforce["epochs"])
-    defaults = {"deciding_seeds": profile.reinforce.get("seeds", 0), "emulated_launches": profile.reinforce.get("program_launches", 0)}
-    return {**defaults, **profile.reinforce, "paying_epochs": ",".join(map(str, paying))}
 
 
 def whole_training(study: Study, documents: Documents, build: Build, seed_offset: int = 0) -> Run:

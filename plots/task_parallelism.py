@@ -1,4 +1,4 @@
-"""Task and hybrid parallelism (claims D0.c4 and D0.c6): searches side by side, and the ways to share the same cores out."""
+"""What the study of task and hybrid parallelism reads from the record of a search."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import math
 from prl.report.records import Record
 from prl.study.kinds import SECONDS, SECONDS_TO_TARGET, STEP_SHARE, STEPS_TO_TARGET, SUCCESS, QuantityKind, measures
 
-from ..common import steps_taken
+from .common import steps_taken
 
 
 @measures(SECONDS)

@@ -1,1 +1,0 @@
-"""REINFORCE with the settings of the techniques survey (D0)."""

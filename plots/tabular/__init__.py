@@ -1,1 +1,0 @@
-"""Tabular Q-learning, where Q* is known exactly."""
