@@ -11,7 +11,8 @@ from . import hosts
 def communication_seconds(record: Record) -> float:
     if record["configuration"]["schedule"] == "free-running":
         return float(sum(purpose["transfer_seconds"] for purpose in record["communication"].values()))
-    return hosts.communication_seconds(record) * hosts.exchanges(record)
+    exchanges: int = record["counts"]["updates" if record["configuration"]["agreement"] == "all-reduce" else "rounds"]
+    return hosts.communication_seconds(record) * exchanges
 
 
 @measures(TIME_SHARE)

@@ -1,14 +1,15 @@
 """REINFORCE with the settings of the techniques survey: its quantities, tables and figures.
 
 Where only some epochs paid the step cost T, the seconds of the whole training are projected.
+
 With e an epoch, s_e its seconds, n_e its steps and w_e the steps of its busiest worker, for whom the others wait:
 
   a_e   = s_e where the epoch did not pay, n_e (s / n of the nearest epochs that did not) where it did
   k     = sum over timed epochs of (s_e - a_e)  /  (T sum over timed epochs of w_e)
   total = sum of a_e  +  k T sum of w_e                 over all epochs
 
-k is 1 where a step costs exactly T, and more by what waking up adds. The held-out epoch paid as well and is no part of k:
-a_e + k T w_e predicts its seconds.
+k is 1 where a step costs exactly T, and more by what waking up adds. The held-out epoch pays too, but is no part
+of k: a_e + k T w_e predicts its seconds.
 """
 
 from __future__ import annotations

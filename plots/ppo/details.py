@@ -7,13 +7,14 @@ from collections import Counter
 from collections.abc import Iterator
 from fnmatch import fnmatch
 
+from prl.report.estimates.measured import Measured
 from prl.report.numbers import whole
 from prl.report.results import StudyResults
 from prl.report.tables import Row, Table
 from prl.study.documents import load_documents
 from prl.study.planning.table import Values
 
-from .reported import STEPS, has_cores
+from .reported import STEPS, has_cores, steps_to_target
 
 
 def timed_rows(study: StudyResults, parameters: Values) -> Iterator[Values]:
@@ -26,7 +27,7 @@ def timed_rows(study: StudyResults, parameters: Values) -> Iterator[Values]:
             for cell in sorted(filter(study.runs, cells), key=lambda name: (len(name), name)):
                 count = re.search(r"-(\d+)", cell)
                 mark = "" if has_cores(study, cell) else " (oversubscribed)"
-                yield {"cell": cell, "mode": label + mark, "workers": count[1] if count else 1, "steps": steps}
+                yield {"cell": cell, "mode": label + mark, "workers": int(count[1]) if count else 1, "steps": steps}
 
 
 def learning_rows(study: StudyResults, parameters: Values) -> Iterator[Values]:
@@ -34,6 +35,10 @@ def learning_rows(study: StudyResults, parameters: Values) -> Iterator[Values]:
         for cell in study.cells:
             if fnmatch(cell, f"learning.{name}") and study.runs(cell):
                 yield {"cell": cell, "label": label, "environments": study.definition(cell)["environments"]}
+
+
+def held_steps(study: StudyResults, row: Values) -> Measured | None:
+    return steps_to_target(study, row["cell"])
 
 
 def calibration_table(study: StudyResults) -> Table:

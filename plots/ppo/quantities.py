@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from prl.report.records import Record
 from prl.study.kinds import RETURN, SECONDS, TIME_RATIO, TIME_SHARE, measures
-from prl.study.quantities import QUANTITIES
+from prl.study.quantities import BOUNDS, QUANTITIES
 
 from .. import hosts
 from .timing import ALL_PURPOSES, POLICY_PURPOSES, per_round, round_seconds, share
@@ -64,9 +64,17 @@ def exchange_share(record: Record) -> float:
 
 @measures(TIME_RATIO)
 def share_growth(many: Record, few: Record) -> float:
-    """The growth of the transfers' share of a round for each doubling of the workers."""
+    """The growth of the transfers' share of a round for each doubling of the workers. NaN if the rounds differ."""
+    if many["counts"]["environment_steps"] != few["counts"]["environment_steps"]:
+        return math.nan
     doublings = math.log2(many["configuration"]["workers"] / few["configuration"]["workers"])
     return (share(many, POLICY_PURPOSES) - share(few, POLICY_PURPOSES)) / doublings
+
+
+@measures(TIME_RATIO)
+def amdahl_limit(parallel: Record, serial: Record) -> float:
+    """The highest speedup that the serial run's share of learning leaves to the rollout workers."""
+    return BOUNDS["amdahl"](parallel, serial)
 
 
 @measures(SECONDS)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from prl.report.estimates.measured import Measured
@@ -10,6 +10,8 @@ from prl.report.numbers import fixed, number, seeds, whole
 from prl.report.results import StudyResults
 from prl.report.tables import Cell, Row, Table
 from prl.study.documents import load_documents
+
+from ..common import steps_taken
 
 # The kinds of steps, by the first part of a configuration's name.
 STEPS = {"as_is": "real", "busy": "CPU-bound", "wait": "sleeping"}
@@ -107,6 +109,12 @@ def initialisation(study: StudyResults) -> dict[str, str]:
     return next((choice for choice in choices if study.runs(f"{choice['cells']}-n4")), choices[0])
 
 
+def steps_to_target(study: StudyResults, cell: str) -> Measured | None:
+    """The median steps, with the length of the runs in place of an infinite value."""
+    steps = study.estimate("steps_to_target", cell)
+    return replace(steps, limit=min(study.values(cell, steps_taken))) if steps else None
+
+
 def convergence_table(study: StudyResults) -> Table:
     """Every mode learns bitwise the same from equally many environments, so serial runs stand for all of them."""
     rows = []
@@ -116,7 +124,7 @@ def convergence_table(study: StudyResults) -> Table:
         if reason := study.why_missing(cell):
             rows.append(Row(cells, not_run=reason))
             continue
-        steps = study.estimate("steps_to_target", cell)
+        steps = steps_to_target(study, cell)
         cells += [reported["steps_to_minus_200"], whole(steps), seeds(study.estimate("holds_target", cell))]
         cells += [fixed(reported["final_mean_reward"], 1), study.estimate("final_return", cell)]
         rows.append(Row(cells))
