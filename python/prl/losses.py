@@ -283,7 +283,9 @@ def _larger_updates(configuration: Record) -> str:
 
 
 def _rarer_exchanges(configuration: Record) -> str:
-    if configuration.get("agreement") in ("server", "gossip") and configuration.get("server_takes") != "gradients":
+    # Learners exchange their parameters under every method, a newly added one too, unless they all have the same.
+    has_one_set = configuration.get("agreement", "none") in ("none", "all-reduce", "hogwild")
+    if not has_one_set and configuration.get("server_takes") != "gradients":
         return "larger --agree-every"
     if configuration.get("inference") == "learner":
         return "--inference workers"

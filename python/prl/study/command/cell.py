@@ -12,9 +12,10 @@ from pathlib import PurePath
 from typing import Any
 
 from prl.study.planning.placeholders import PLACEHOLDER, fill
-from prl.study.planning.study_file import COMMAND_KEYS, check_names, nearest_name
+from prl.study.planning.schema import Command
+from prl.study.planning.study_file import check_names, nearest_name
 
-# Python's option -P keeps a user's own folder `experiments` from hiding the suite's package.
+# Python's option -P keeps the modules in a user's working folder from hiding those that run.py imports.
 PROGRAM = ("python", "-P", "-m", "prl.study.command.run")
 _OF_A_SHELL = re.compile(r"\|\|?|&&?|;|<|[12&]?>>?(&[12]|/.*)?")
 _PLACEHOLDERS = ("workers", "seed", "output")
@@ -82,11 +83,11 @@ def command_options(name: str, keys: Mapping[str, Any], own: Mapping[str, Any]) 
 
     `own` has the configuration's keys in the study file, and `keys` also has those of its group.
     """
-    check_names("beside a command", "key", own, [*keys, *COMMAND_KEYS, "workers"])
+    check_names("beside a command", "key", own, [*keys, *Command.model_fields, "workers"])
     check_names("returns", "value", [keys.get("returns", "training")], ("training", "evaluation"))
     if keys.keys() & {"warm", "shared_launch"}:
         raise ValueError("a command is launched for each run: omit warm and shared_launch")
-    options = {key.replace("_", "-"): str(keys[key]) for key in COMMAND_KEYS if key in keys}
+    options = {key.replace("_", "-"): str(keys[key]) for key in Command.model_fields if key in keys}
     options["command"] = shlex.join(split_command(keys["command"])).replace("{replicate}", "{seed}")
     if has_workers(options["command"]) != ("{workers}" in name):
         raise ValueError("{workers} must be in both the cell's name and its command, or in neither")

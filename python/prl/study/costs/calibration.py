@@ -20,17 +20,13 @@ learning are taken to be shorter in proportion to its parameters.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
-from pathlib import Path
+from dataclasses import dataclass
 from statistics import median
 from typing import Any
 
 from prl.study.documents import Documents
 from prl.study.running.freshness import SCHEMA_VERSION
-from prl.study.planning.profile import Profile, ppo_amounts
 
-CELL_NAME = "calibration.serial"
-DESIGN_CELL_NAME = "calibration.design"
 FILE_NAME = "calibration.json"
 D4_PARAMETERS = 67_331
 
@@ -62,11 +58,6 @@ def target_steps_per_second(documents: Documents) -> float:
     return float(documents.row("D4.speed", "single-process PPO", 1)["fps"])
 
 
-def calibration_amounts(profile: Profile) -> dict[str, Any]:
-    """Those with which the serial timing cell is the calibration's run."""
-    return ppo_amounts(replace(profile, timing_rounds=profile.calibration_rounds, timing_steps_per_round=profile.cost_steps_per_round))
-
-
 def step_cost_seconds(round_seconds: float, steps_per_round: int, target: float) -> float:
     """T by the equation above, in whole microseconds. Raises ValueError if the round alone is slower than the target."""
     cost = (steps_per_round / target - round_seconds) / steps_per_round
@@ -78,7 +69,7 @@ def step_cost_seconds(round_seconds: float, steps_per_round: int, target: float)
     return round(cost * 1e6) / 1e6
 
 
-def calibrate(record: dict[str, Any], record_path: Path, target: float) -> dict[str, Any]:
+def calibrate(record: dict[str, Any], record_name: str, target: float) -> dict[str, Any]:
     """The calibration document from the record of the run without cost."""
     steps_per_round = int(record["configuration"]["steps_per_round"])
     rounds = record["seconds"]["rounds"]
@@ -86,7 +77,7 @@ def calibrate(record: dict[str, Any], record_path: Path, target: float) -> dict[
     return {
         "schema_version": SCHEMA_VERSION,
         "kind": "calibration",
-        "record": record_path.name,
+        "record": record_name,
         "rounds": len(rounds),
         "steps_per_round": steps_per_round,
         "target_steps_per_second": target,

@@ -7,30 +7,58 @@ from collections.abc import Iterable, Sequence
 from dataclasses import fields
 from typing import Any
 
-from prl.modes import TABULAR
+from prl.modes import LAG_CORRECTION, MODES, TABULAR, takes_lag_correction
+from prl.options import name_of
 from prl.records import COMMAND
 from prl.study.command.cell import PROGRAM, command_options
 from prl.study.costs.calibration import StepCosts
+from prl.study.machine.build import Build
 from prl.study.planning.configuration import ALL_HOSTS, REPEATED_OPTIONS, SHOWN, STOPWATCH, Configuration, whole_number
 from prl.study.planning.placeholders import PLACEHOLDER
-from prl.study.planning.study_file import Table, check_names, listed, option_text, split_cell
+from prl.study.planning.schema import StudyFile, split_cell
+from prl.study.planning.study_file import Table, check_names, check_one_line, listed, option_text
 from prl.study.planning.worker_counts import sweep_sizes
+from prl.study.warning import warn
 
 REPLICATES = 6
 _MOST_COPIES = 256
-_TAKEN_AS_GIVEN = (
-    *("unavailable", "near_cores", "kind", "when_oversubscribed", "needs_cores", "first_seed", "shared_launch"),
-    *("headline_replicates", "warm", "control", "scaling", "target_return", "tuning_seeds", "only_with_gpu"),
-    *("turn_rounds", "most_workers", "workers_divide", "blocking_share", "copies"),
-)
-# A mode's options are checked here, since a misspelt mode would otherwise be dropped from the plan as unsupported.
-# Study files are also read where no program is built, so a test checks that they have all of `prl list`.
-_MODES = {
-    "collect": ("serial", "threads", "processes", "mpi", "gpu"),
-    "inference": ("workers", "learner"),
-    "schedule": ("sync", "pipelined", "async", "lock-step", "free-running"),
-}
-_AGREEMENTS = ("none", "all-reduce", "hogwild", "server", "gossip")  # for algorithms with a network
+
+
+def _corrects_lag(options: Table) -> bool:
+    """Whether the listed overlapped modes get a correction. A file of options is left to decide that itself."""
+    named = {name_of(f"--{name}".replace("_", "-")): str(value).lower() for name, value in options.items()}
+    # recurrent-ppo and maskable-ppo are PPO too.
+    algorithm = re.split("[-_]", named.get("--algorithm", "ppo"))[-1]
+    settings = {"algorithm": algorithm, "device": named.get("--device", "cpu")}
+    return "--config" not in named and takes_lag_correction(settings, named)
+
+
+def _listed_cells(group: Table) -> dict[str, Table]:
+    """A cell for each mode in the list that the group's key `modes` names, unless the group has its own."""
+    cells: dict[str, Table] = {}
+    for row in MODES:
+        name = f"{row.name}-{{workers}}"
+        if group.get("modes") in ("all", *row.lists) and name not in group["cells"]:
+            cell = row.options | {"workers": "{one_worker_less}" if row.spares_a_core else "{workers}"}
+            if row.form.overlaps and _corrects_lag(group["options"]):
+                cell["lag-correction"] = LAG_CORRECTION
+            cells[name] = cell
+    return cells
+
+
+def groups_of(file: StudyFile) -> dict[str, Table]:
+    """The keys of each group, with what it inherits from the study and with its listed modes among its cells."""
+    inherited: dict[str, Any] = {"hosts": file.hosts, "timed": True}
+    if not file.profile_seeds:
+        inherited["first_seed"] = 1
+    if file.target_return is not None:
+        inherited["target_return"] = file.target_return
+    groups: dict[str, Table] = {}
+    for name, group in file.groups.items():
+        keys = inherited | group.model_dump(exclude_unset=True) | {"options": file.options | group.options}
+        keys["listed"] = _listed_cells(keys)
+        groups[name] = keys | {"cells": group.cells | keys["listed"]}
+    return groups
 
 
 def prefix_of(study: str, group: str, content: Table) -> str:
@@ -45,11 +73,6 @@ def _training_options(name: str, given: dict[str, Any]) -> dict[str, str]:
         if key in ("record", "progress"):
             raise ValueError(f"the option '{key}' is set for each run: leave it out")
         options[key] = option_text(key, value)
-        if key in _MODES and "{" not in options[key]:
-            check_names(key, "value", [options[key]], _MODES[key])
-    agreement = options.get("agreement", "none")
-    if options.get("algorithm") not in TABULAR and "config" not in options and "{" not in agreement:
-        check_names("agreement", "value", [agreement], _AGREEMENTS)
     sweeps_threads = "{workers}" in (options.get("learner-threads"), options.get("threads-per-worker"))
     if "{workers}" in name and options.get("collect", "serial") != "serial" and not sweeps_threads:
         options.setdefault("workers", "{workers}")
@@ -70,8 +93,8 @@ def _check_stopwatch(group: Table, keys: Table) -> None:
         raise ValueError("a stopwatch is for a whole group, and has its own tables: omit the other values of 'shows'")
     if "target_return" not in keys:
         raise ValueError("a stopwatch runs until a target is held: give target_return")
-    if not keys.get("timed", "seconds" not in keys) or keys.keys() & {"shared_launch", "warm"}:
-        raise ValueError("a stopwatch times whole launches: give timed = true, without shared_launch and warm")
+    if not keys["timed"] or keys.keys() & {"shared_launch", "warm"}:
+        raise ValueError("a stopwatch times whole launches: omit timed = false, shared_launch and warm")
 
 
 def _check_one_seed(group: Table, options: Table, is_program: bool) -> None:
@@ -127,25 +150,25 @@ def _configuration(prefix: str, name: str, group: str, content: Table) -> Config
         if overridden.get("hosts", 1) != 1:
             raise ValueError("'hosts' needs collect = \"mpi\", without spawn-actors")
         hosts = 1
-    return Configuration(
-        name=prefix + name,
-        group=group,
-        title=keys.get("title", group),
-        replicates=keys.get("replicates", REPLICATES),
-        timed=keys.get("timed", "seconds" not in keys),
-        seconds=float(keys.get("seconds", 0)),
-        options=tuple(options.items()),
-        program=program,
-        record_kind=keys.get("record_kind", "train") if program else "train",
-        sources=listed(keys.get("sources", ())),
-        omit_in=listed(keys.get("omit_in", ())),
-        fixed_seeds="first_seed" in keys,
-        baseline=keys.get("baseline", ""),
-        shows=() if "copies" in keys else listed(keys.get("shows", SHOWN)),
-        worker_counts=tuple(sorted(set(keys.get("worker_counts", ())))),
-        hosts=ALL_HOSTS if hosts == "all" else hosts,
-        **{key: keys[key] for key in _TAKEN_AS_GIVEN if key in keys},
-    )
+    given_fields = {field.name: keys[field.name] for field in fields(Configuration) if field.name in keys}
+    derived_fields = {
+        "name": prefix + name,
+        "group": group,
+        "title": keys.get("title", group),
+        "replicates": keys.get("replicates", REPLICATES),
+        "seconds": float(keys.get("seconds", 0)),
+        "options": tuple(options.items()),
+        "program": program,
+        "record_kind": keys.get("record_kind", "train") if program else "train",
+        "sources": listed(keys.get("sources", ())),
+        "omit_in": listed(keys.get("omit_in", ())),
+        "fixed_seeds": "first_seed" in keys,
+        "shows": () if "copies" in keys else listed(keys.get("shows", SHOWN)),
+        "worker_counts": tuple(sorted(set(keys.get("worker_counts", ())))),
+        "hosts": ALL_HOSTS if hosts == "all" else hosts,
+        "is_listed": name in content["listed"],
+    }
+    return Configuration(**given_fields | derived_fields)
 
 
 def _baseline(study: str, group: str, groups: Table) -> str:
@@ -211,3 +234,38 @@ def check_design(cells: Sequence[Configuration]) -> None:
         sizes = {other.option("envs") + other.option("n-envs") for other in cells if other.group == cell.group}
         if cell.scaling == "weak" and len(sizes) == 1 and "workers}" not in min(sizes) and not cell.program:
             raise ValueError(f'groups.{cell.group}: weak scaling needs environments that grow: envs = "{{4*workers}}"')
+
+
+def check_modes(cell: Configuration, build: Build) -> None:
+    """Raises ValueError for a misspelt mode, which would otherwise be dropped from the plan as unsupported."""
+    if cell.program or not build.cells:
+        return
+    keys = ["collect", "inference", "schedule"]
+    if cell.option("algorithm") not in TABULAR and not cell.option("config"):
+        keys.append("agreement")
+    for key in keys:
+        if cell.option(key) and "{" not in cell.option(key):
+            known = {mode[key] for mode in build.cells} | ({"sync", "async"} if key == "schedule" else set())
+            check_names(f"{place_of(cell)}: {key}", "value", [cell.option(key)], known)
+
+
+def check_line_breaks(groups: Table) -> None:
+    """Checks each env-arg and network-arg for line breaks. Text with a KEY=VALUE on each line only gets a warning."""
+    warnings = {}
+    for name, group in groups.items():
+        for cell_name, cell in group["cells"].items():
+            for key, value in split_cell(group, cell)[1].items():
+                option = key.removeprefix("--").replace("_", "-")
+                if option not in REPEATED_OPTIONS or isinstance(value, dict):
+                    continue
+                lines = value.splitlines() if isinstance(value, str) else []
+                if len(lines) > 1 and all("=" in line for line in lines):
+                    warnings[value] = f"line breaks make {len(lines)} arguments of the {option} {value!r}"
+                    continue
+                try:
+                    for argument in value if isinstance(value, list) else [value]:
+                        check_one_line(str(argument), option)
+                except ValueError as error:
+                    raise ValueError(f"groups.{name}.cells.{cell_name}: {error}") from error
+    for warning in warnings.values():
+        warn(f"{warning}: write a list")

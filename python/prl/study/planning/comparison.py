@@ -5,19 +5,20 @@ docs/writing-a-study.md describes the keys of a [[comparison]], and python/prl/r
 
 from __future__ import annotations
 
-import difflib
 import inspect
 import itertools
 import math
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache
 from typing import Any
 
 from prl.study.kinds import SUCCESS
 from prl.study.planning.placeholders import fill
+from prl.study.planning.schema import Comparison, validated
 from prl.study.planning.size_limit import MOST_COMPARISONS, MOST_TABLE_ENTRIES, check_count
+from prl.study.planning.study_file import check_names, listed
 from prl.study.quantities import BOUNDS, COPIES_QUANTITIES, LOSS_QUANTITIES, QUANTITIES, QUANTITY_KINDS
 
 # The first estimator of each list is the default.
@@ -41,30 +42,11 @@ ESTIMATORS_WITH_BASELINE = (
     "difference_of_interquartile_means",
     "paired_geometric_mean",
 )
-BASES = ("native", "emulated", "projected")
 # What the word "mode" stands for in `differs`.
 MODE_OPTIONS = ("collect", "workers", "inference", "agreement", "learner-threads", "shards")
 
+_SIZE_KEYS = "'for_each', 'subjects' or 'baseline'"
 _INFINITE_AFTER_A_MISS = ("steps_to_target", "seconds_to_target", "seconds_from_launch")
-_NAMES = (str, list, tuple)
-_TYPES: dict[str, tuple[type, ...]] = {
-    "id": (str,),
-    "quantity": (str,),
-    "subjects": _NAMES,
-    "baseline": _NAMES,
-    "differs": _NAMES,
-    "estimator": (str,),
-    "arguments": (dict,),
-    "inverse": (bool,),
-    "bound": (str, int, float),
-    "among": (int,),
-    "fastest": (bool,),
-    "only_if": (str,),
-    "basis": (str,),
-    "optional": (bool,),
-    "prefix": (str,),
-    "for_each": (dict,),
-}
 
 
 @dataclass(frozen=True)
@@ -84,7 +66,7 @@ class Declaration:
     among: int = 1  # the number of comparisons in the interval's Bonferroni correction
     fastest: bool = False
     only_if: str = ""  # a subject can be the fastest only if this function is true of most of its records
-    basis: str = ""  # one of BASES, if the runs' options do not tell it
+    basis: str = ""  # native, emulated or projected, if the runs' options do not tell it
     optional: bool = False  # whether to skip a subject whose records lack the quantity, instead of failing
 
     def baselines_of(self, subject: str) -> list[str]:
@@ -113,65 +95,26 @@ def _expression(pattern: str) -> re.Pattern[str]:
     return re.compile(expression.replace(r"\{workers\}", r"(?P<workers>\d+|\{workers\})", 1))
 
 
-def _unknown_name(what: str, name: str, known: Iterable[str]) -> ValueError:
-    nearest = difflib.get_close_matches(name, list(known), n=1, cutoff=0)
-    advice = f"; the nearest is '{nearest[0]}'" if nearest else ""
-    return ValueError(f"the {what} '{name}' is unknown{advice}")
-
-
-def _names(entry: Mapping[str, Any], key: str) -> list[str]:
-    value = entry.get(key, ())
-    names = [value] if isinstance(value, str) else list(value)
-    if not all(isinstance(name, str) for name in names):
-        raise ValueError(f"'{key}' must be a name or a list of names")
-    return names
-
-
-def _check_keys(entry: Mapping[str, Any]) -> None:
-    for key, value in entry.items():
-        if key not in _TYPES:
-            raise _unknown_name("key", key, _TYPES)
-        if type(value) not in _TYPES[key]:
-            raise ValueError(f"'{key}' cannot be {value!r}")
-    for key in ("id", "quantity", "subjects"):
-        if not entry.get(key):
-            raise ValueError(f"the key '{key}' is missing")
-    for key in ("among", "bound"):
-        if not isinstance(entry.get(key, ""), str) and not entry[key] > 0:
-            raise ValueError(f"'{key}' must be above 0")
-    if entry.get("basis") and entry["basis"] not in BASES:
-        raise _unknown_name("basis", entry["basis"], BASES)
-    if not all(isinstance(values, list) and values for values in entry.get("for_each", {}).values()):
-        raise ValueError("each name in 'for_each' needs a list of values")
-
-
-def _estimator(entry: Mapping[str, Any]) -> str:
-    known = ESTIMATORS_WITH_BASELINE if entry.get("baseline") else ESTIMATORS_WITHOUT_BASELINE
-    estimator = str(entry.get("estimator", known[0]))
+def _check_estimator(declaration: Declaration) -> None:
+    estimator = declaration.estimator
+    known = ESTIMATORS_WITH_BASELINE if declaration.baseline else ESTIMATORS_WITHOUT_BASELINE
     if estimator not in known:
-        having = "with" if entry.get("baseline") else "without"
+        having = "with" if declaration.baseline else "without"
         raise ValueError(f"{having} a baseline, the estimator is one of {', '.join(known)}, and not '{estimator}'")
-    if entry.get("fastest") and estimator != "paired_ratio":
+    if declaration.fastest and estimator != "paired_ratio":
         raise ValueError("'fastest' needs a baseline and the estimator paired_ratio")
-    if not entry.get("baseline") and (entry.get("inverse") or (entry.get("bound") and isinstance(entry["bound"], str))):
-        raise ValueError("'inverse' and a named 'bound' need a baseline")
-    if entry.get("among", 1) > 1 and estimator in ("typical", "of_pairs"):
+    if declaration.among > 1 and estimator in ("typical", "of_pairs"):
         raise ValueError(f"the estimator {estimator} does not take 'among'")
-    condition = entry.get("only_if")
-    if condition and not (entry.get("fastest") and (":" in condition or condition == "has_cores")):
-        raise ValueError("'only_if' is has_cores or a module:function, and needs 'fastest'")
-    return estimator
 
 
 def _check_functions(declaration: Declaration) -> None:
     """Checks the names of the quantity and the bound. A study's own functions are looked up only for its page."""
     bound = declaration.bound
-    if isinstance(bound, str) and ":" not in bound and bound not in ("", *BOUNDS):
-        raise _unknown_name("bound", bound, BOUNDS)
+    if isinstance(bound, str) and bound and ":" not in bound:
+        check_names("", "bound", [bound], BOUNDS)
     if ":" in declaration.quantity:
         return
-    if declaration.quantity not in QUANTITIES:
-        raise _unknown_name("quantity", declaration.quantity, QUANTITIES)
+    check_names("", "quantity", [declaration.quantity], QUANTITIES)
     if declaration.estimator == "share" and QUANTITY_KINDS[declaration.quantity] != SUCCESS:
         raise ValueError("the estimator share needs a quantity that is 0 or 1, such as holds_target")
     if declaration.estimator == "censored_median" and declaration.quantity not in (
@@ -194,21 +137,18 @@ def _check_functions(declaration: Declaration) -> None:
     function = QUANTITIES[declaration.quantity]
     taken = set(list(inspect.signature(function).parameters)[1:]) if inspect.isfunction(function) else set()
     taken.discard("baseline")  # This parameter takes the baseline's record, so the study file does not give it.
+    check_names("", "argument", declaration.arguments, taken)
     for name, value in declaration.arguments.items():
-        if name not in taken:
-            raise _unknown_name("argument", name, taken)
         if not isinstance(value, int | float):
             raise ValueError(f"the argument '{name}' must be a number")
     if missing := taken - {"in_a_row", *declaration.arguments}:
         raise ValueError(f"{declaration.quantity} needs '{min(missing)}' in its arguments")
 
 
-def _counted(entry: Mapping[str, Any], earlier: int = 0) -> int:
-    """The number of pairs of a subject and a baseline, with the `earlier` ones. Raises ValueError for too many."""
-    repeats = math.prod(len(values) for values in entry.get("for_each", {}).values())
-    count = earlier + repeats * len(_names(entry, "subjects")) * max(1, len(_names(entry, "baseline")))
-    check_count(count, MOST_COMPARISONS, "comparisons", "'for_each', 'subjects' or 'baseline'")
-    return count
+def _pairs(entry: Comparison) -> int:
+    """The number of pairs of a subject and a baseline, without making them."""
+    repeats = math.prod(map(len, entry.for_each.values()))
+    return repeats * len(listed(entry.subjects)) * max(1, len(listed(entry.baseline)))
 
 
 def _values(names: Iterable[str], combination: Iterable[Any]) -> dict[str, Any]:
@@ -221,60 +161,49 @@ def _values(names: Iterable[str], combination: Iterable[Any]) -> dict[str, Any]:
     return values
 
 
-def _arguments(entry: Mapping[str, Any], values: Mapping[str, Any]) -> dict[str, Any]:
-    """The quantity's arguments, with each "{name}" replaced by its value from `for_each`, which keeps its type."""
-    places = {f"{{{name}}}": value for name, value in values.items()}
-    return {name: places.get(str(value), value) for name, value in entry.get("arguments", {}).items()}
-
-
-def declarations_of(study: str, entry: Mapping[str, Any]) -> list[Declaration]:
-    """One declaration for each combination of the entry's `for_each`. Raises ValueError."""
-    _check_keys(entry)
-    _counted(entry)
-    differs = _names(entry, "differs")
-    if "mode" in differs:
-        differs.remove("mode")
+def _declaration(study: str, entry: Comparison, values: Mapping[str, Any]) -> Declaration:
+    """The entry with one combination of its `for_each`."""
+    prefix = entry.prefix.replace("{study}", study)
+    differs = [name for name in listed(entry.differs) if name != "mode"]
+    if "mode" in listed(entry.differs):
         differs += MODE_OPTIONS
-    prefix = entry.get("prefix", "{study}.").replace("{study}", study)
-    for_each = entry.get("for_each", {})
-    optional = {
-        key: entry[key]
-        for key in ("inverse", "bound", "among", "fastest", "only_if", "basis", "optional")
-        if key in entry
-    }
-    declarations = []
-    for combination in itertools.product(*for_each.values()):
-        values = _values(for_each, combination)
-        declaration = Declaration(
-            id=f"{study}.{fill(entry['id'], values)}",
-            study=study,
-            quantity=fill(entry["quantity"], values),
-            subjects=tuple(fill(prefix + name, values) for name in _names(entry, "subjects")),
-            baseline=tuple(fill(prefix + name, values) for name in _names(entry, "baseline")),
-            differs=tuple(differs),
-            estimator=_estimator(entry),
-            arguments=_arguments(entry, values),
-            **optional,
-        )
-        _check_functions(declaration)
-        declarations.append(declaration)
-    return declarations
+    estimators = ESTIMATORS_WITH_BASELINE if entry.baseline else ESTIMATORS_WITHOUT_BASELINE
+    # An argument that is a placeholder keeps the type of its value.
+    by_placeholder = {f"{{{name}}}": value for name, value in values.items()}
+    declaration = Declaration(
+        id=f"{study}.{fill(entry.id, values)}",
+        study=study,
+        quantity=fill(entry.quantity, values),
+        subjects=tuple(fill(prefix + name, values) for name in listed(entry.subjects)),
+        baseline=tuple(fill(prefix + name, values) for name in listed(entry.baseline)),
+        differs=tuple(differs),
+        estimator=fill(entry.estimator, values) or estimators[0],
+        arguments={name: by_placeholder.get(str(value), value) for name, value in entry.arguments.items()},
+        **entry.model_dump(include={"inverse", "bound", "among", "fastest", "only_if", "basis", "optional"}),
+    )
+    _check_estimator(declaration)
+    _check_functions(declaration)
+    return declaration
 
 
-def load_comparisons(study: str, entries: Any, cells: list[str]) -> tuple[Declaration, ...]:
+def declarations_of(study: str, entry: Comparison | Mapping[str, Any]) -> list[Declaration]:
+    """One declaration for each combination of the entry's `for_each`. Raises ValueError."""
+    entry = validated(Comparison, entry)
+    check_count(_pairs(entry), MOST_COMPARISONS, "comparisons", _SIZE_KEYS)
+    combinations = itertools.product(*entry.for_each.values())
+    return [_declaration(study, entry, _values(entry.for_each, combination)) for combination in combinations]
+
+
+def load_comparisons(study: str, entries: Sequence[Comparison], cells: list[str]) -> tuple[Declaration, ...]:
     """The comparisons of a study whose configurations are `cells`. Raises ValueError, which names the faulty one."""
-    if not isinstance(entries, list):
-        raise ValueError("write each comparison under a heading [[comparison]], with two brackets")
+    check_count(sum(map(_pairs, entries)), MOST_COMPARISONS, "comparisons", _SIZE_KEYS)
     declarations: list[Declaration] = []
     first_by_id: dict[str, Declaration] = {}
     rows: set[tuple[str, str, str]] = set()
-    count = 0
-    for number, entry in enumerate(entries, 1):
+    for entry in entries:
         try:
-            _check_keys(entry)
-            count = _counted(entry, count)
             for declaration in declarations_of(study, entry):
-                _check_names(declaration, cells)
+                _check_cells(declaration, cells)
                 first = first_by_id.setdefault(declaration.id, declaration)
                 if first is not declaration and (first.fastest or declaration.fastest):
                     raise ValueError("a comparison with 'fastest' needs an id of its own")
@@ -282,16 +211,16 @@ def load_comparisons(study: str, entries: Any, cells: list[str]) -> tuple[Declar
                 if twice := rows & added:
                     raise ValueError(f"it is declared twice for {min(twice)[1]}")
                 rows |= added
-                check_count(len(rows), MOST_TABLE_ENTRIES, "estimates", "'for_each', 'subjects' or 'baseline'")
+                check_count(len(rows), MOST_TABLE_ENTRIES, "estimates", _SIZE_KEYS)
                 declarations.append(declaration)
         except ValueError as error:
-            raise ValueError(f"comparison {entry.get('id', number)}: {error}") from error
+            raise ValueError(f"comparison {entry.id}: {error}") from error
     return tuple(declarations)
 
 
-def _check_names(declaration: Declaration, cells: list[str]) -> None:
+def _check_cells(declaration: Declaration, cells: list[str]) -> None:
     if any("*" in name for name in declaration.baseline):
         raise ValueError("a baseline is named in full, without *")
     for pattern in (*declaration.subjects, *declaration.baseline):
         if not any(match(pattern, cell) or match(cell, pattern) for cell in cells):
-            raise _unknown_name("configuration", pattern, cells)
+            check_names("", "configuration", [pattern], cells)

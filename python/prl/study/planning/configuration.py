@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from decimal import Decimal
 from typing import Any
 
@@ -50,14 +50,12 @@ class Configuration:
     record_kind: str = "train"
     unavailable: str = ""
     sources: tuple[str, ...] = ()
-    near_cores: bool = True
     kind: str = "study"
     when_oversubscribed: int | None = None
     needs_cores: int = 0
     omit_in: tuple[str, ...] = ()
     first_seed: int = 1
     shared_launch: bool = False
-    headline_replicates: int | None = None  # later replicates run after the documents' tables are first shown
     fixed_seeds: bool = False  # whether the profile's seed_offset is ignored
     warm: str = ""  # configurations with the same value share a process that stays alive between their runs
     control: bool = False
@@ -74,6 +72,7 @@ class Configuration:
     most_workers: int = 0  # {workers} in its name has one value, which is the number of cores up to this limit
     workers_divide: int = 0  # {workers} in its name is 2, and the largest divisor of this number that fits the cores
     blocking_share: float = 0.0  # the share of their time in which the environment's own steps wait
+    is_listed: bool = False  # whether its group's key `modes` has added it
     copies: int | str = 0  # so many independent runs take each turn at once; Study.cells_on fills in {workers}
 
     def counts_on(self, cores: int) -> list[int]:
@@ -158,6 +157,9 @@ class Configuration:
             for value in text.splitlines() if key in REPEATED_OPTIONS else [text]:
                 words += [f"--{key}", value]
         return words if self.program else ["train", *words]
+
+    def with_options(self, changed: Mapping[str, str]) -> Configuration:
+        return replace(self, options=tuple((dict(self.options) | dict(changed)).items()))
 
     def reason_unavailable(self, build: Build) -> str:
         """Why the configuration cannot be run here, or '' if it can."""

@@ -10,7 +10,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from prl.study.planning.study import Study, StudyCell
+from prl.study.planning.configuration import Configuration
+from prl.study.planning.study import Study
 
 QUICK = "quick"
 # The study that reproduces the PPO document's tables, and the study that has the grid.
@@ -89,7 +90,7 @@ def has_large_network(cell_name: str) -> bool:
     return cell_name.startswith(f"{GRID_STUDY}.large_")
 
 
-def _with_curve_counts(cell: StudyCell, cores: int) -> StudyCell:
+def _with_curve_counts(cell: Configuration, cores: int) -> Configuration:
     """Sets the worker counts to powers of two, and adds the core count if the mode can divide work unevenly."""
     counts = {count for count in GRID_WORKERS if count <= grid_workers(cores)}
     if not cell.option("agreement") and cell.option("schedule") != "free-running":
@@ -97,14 +98,14 @@ def _with_curve_counts(cell: StudyCell, cores: int) -> StudyCell:
     return replace(cell, worker_counts=tuple(sorted(counts)))
 
 
-def _with_longer_turns(cell: StudyCell, cores: int) -> StudyCell:
+def _with_longer_turns(cell: Configuration, cores: int) -> Configuration:
     """Adds iterations to each timed turn on a large machine, where waking the workers would take much of a turn."""
     factor = max(1, grid_workers(cores) // _WORKERS_PER_TURN_ROUND)
     options = dict(cell.options) | {"rounds": str(factor * int(cell.option("rounds")))}
     return replace(cell, options=tuple(options.items()), turn_rounds=factor * cell.turn_rounds)
 
 
-def _with_quick_launches(cell: StudyCell) -> StudyCell:
+def _with_quick_launches(cell: Configuration) -> Configuration:
     row = cell.name.removeprefix(_PYTHON_TASK).removesuffix("-{workers}")
     if cell.name.startswith(_PYTHON_TASK) and row not in _PYTHON_ROWS:
         return replace(cell, replicates=_LAUNCHES_OF_OTHER_PYTHON_ROWS)
@@ -121,23 +122,16 @@ def _grid_and_curve(study: Study, cores: int) -> Study:
     return replace(study, cells=tuple(cells))
 
 
-def _shortened(cell: StudyCell) -> StudyCell:
+def _shortened(cell: Configuration) -> Configuration:
     if cell.name not in _SHORT_ROUNDS:
         return cell
     options = dict(cell.options) | _SHORT_ROUND
     return replace(cell, options=tuple(options.items()), seconds=_SHORT_SHARE * cell.seconds)
 
 
-def _with_whole_rounds(cell: StudyCell) -> StudyCell:
+def _with_whole_rounds(cell: Configuration) -> Configuration:
     options = dict(cell.options) | _WHOLE_ROUND
     return replace(cell, options=tuple(options.items()), seconds=cell.seconds + _WHOLE_ROUND_SECONDS / cell.workers)
-
-
-def _with_one_ending(cell: StudyCell) -> StudyCell:
-    """A stopwatch's row that is to train a given number of rounds must not stop earlier at the target."""
-    if not (cell.times_whole_runs and cell.option("stop-after")):
-        return cell
-    return replace(cell, options=tuple((name, value) for name, value in cell.options if name != "stop-at-return"))
 
 
 def quick_studies(studies: Iterable[Study], workers: int) -> list[Study]:
@@ -148,11 +142,11 @@ def quick_studies(studies: Iterable[Study], workers: int) -> list[Study]:
     computing = [name for name, cores in _COMPUTING_CELLS.items() if cores <= workers]
     rows += tuple(_with_whole_rounds(cell) for cell in ppo.cells if cell.name in computing)
     stopwatch = by_name[STOPWATCH_STUDY]
-    headline_rows = tuple(_with_one_ending(cell) for cell in stopwatch.cells if cell.group == HEADLINE_GROUP)
+    headline_rows = tuple(cell for cell in stopwatch.cells if cell.group == HEADLINE_GROUP)
     return [
-        replace(ppo, cells=rows, headline=False),
+        replace(ppo, cells=rows),
         _grid_and_curve(by_name[GRID_STUDY], workers),
-        replace(stopwatch, cells=headline_rows, headline=True),
+        replace(stopwatch, cells=headline_rows),
     ]
 
 
@@ -162,7 +156,7 @@ def studies_of_profile(studies: Iterable[Study], profile: str, cores: int) -> li
         return quick_studies(studies, cores)
     planned = []
     for study in studies:
-        cells = [_with_one_ending(cell) for cell in study.cells if not is_in_curve(cell.name)]
+        cells = [cell for cell in study.cells if not is_in_curve(cell.name)]
         if "grid_launches" not in study.amounts.get(profile, {}):
             cells = [cell for cell in cells if not is_in_grid(cell.name)]
         planned.append(replace(study, cells=tuple(cells)))

@@ -7,26 +7,27 @@ from __future__ import annotations
 
 import math
 import re
-import tomllib
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
 from prl.advice.problem import Problem
 from prl.errors import Error
-from prl.modes import MODES, PLACES, TABULAR
+from prl.modes import PLACES, TABULAR
 from prl.options import given, name_of
 from prl.records import Record
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build
 from prl.study.planning.cells import place_of
-from prl.study.planning.configuration import whole_number
+from prl.study.planning.configuration import Configuration, whole_number
 from prl.study.planning.placeholders import fill
 from prl.study.planning.profile import Profile
 from prl.study.planning.runs import Run
-from prl.study.planning.study import Study, StudyCell
-from prl.study.planning.study_file import CELL_KEYS, nearest_name
-from prl.study.running.progress import warn
+from prl.study.planning.schema import Runs
+from prl.study.planning.study import Study
+from prl.study.planning.study_file import nearest_name
+from prl.study.running.import_path import importing
+from prl.study.warning import warn
 
 EVALUATIONS = 25  # the number of evaluations in a learning curve
 EVALUATION_EPISODES = 8
@@ -44,7 +45,8 @@ class Refused(ValueError):
 def ask_runner(build: Build, words: Sequence[str], seconds: float = math.inf, options: str = "--no-steps") -> Record:
     """The output of `prl profile` for these options, or {} for a tabular algorithm. Raises Refused and OutOfTime."""
     try:
-        return Problem(build.program, tuple(words)).launch(options, seconds, "profile")
+        with importing(words):
+            return Problem(build.program, tuple(words)).launch(options, seconds, "profile")
     except Error as error:
         if given(words).get("--algorithm", "").lower() in TABULAR and "no steps to profile" in str(error):
             return {}
@@ -59,7 +61,7 @@ def evaluation_options(rounds: int, episodes: int = EVALUATION_EPISODES) -> dict
     }
 
 
-def _first_runs(study: Study, profile: Profile, build: Build) -> list[tuple[StudyCell, Run]]:
+def _first_runs(study: Study, profile: Profile, build: Build) -> list[tuple[Configuration, Run]]:
     """The first run of each configuration that runs `prl train`. Raises ValueError if the study plans nothing."""
     stages = study.stages(profile, build, StepCosts())
     if not stages and study.directory:
@@ -69,13 +71,13 @@ def _first_runs(study: Study, profile: Profile, build: Build) -> list[tuple[Stud
         reasons.append(f"no cell has replicates in the profile '{profile.name}'")
         raise ValueError(f"{study.path} plans no run: {reasons[0]}")
     runs = [run for stage in stages for run in stage.runs if run.replicate == 1 and not run.program]
-    return [(run.cell, run) for run in runs if isinstance(run.cell, StudyCell)]
+    return [(run.cell, run) for run in runs]
 
 
-def _mistake(study: Study, cell: StudyCell, refusal: Refused) -> ValueError:
+def _mistake(study: Study, cell: Configuration, refusal: Refused) -> ValueError:
     message = f"{study.path}: {place_of(cell)}: {refusal}"
     for key, _ in cell.options:
-        if f"no option '--{key}'" in message and (nearest := nearest_name(key, CELL_KEYS, 0.8)):
+        if f"no option '--{key}'" in message and (nearest := nearest_name(key, Runs.model_fields, 0.8)):
             message += f"; the nearest key of a cell is '{nearest}'"
     if study.directory and re.search(
         "no file|no such file|no module named|cannot (be )?(read|open)", str(refusal).lower()
@@ -96,7 +98,7 @@ def warn_of_few_evaluations(place: str, rounds: int, evaluate_every: str) -> boo
     return True
 
 
-def _warn_of_one_worker(cell: StudyCell, answer: Record) -> None:
+def _warn_of_one_worker(cell: Configuration, answer: Record) -> None:
     sets_threads = cell.option("learner-threads") or cell.option("threads-per-worker")
     if cell.option("collect") not in PLACES or cell.option("workers") or sets_threads:
         return
@@ -104,11 +106,11 @@ def _warn_of_one_worker(cell: StudyCell, answer: Record) -> None:
         warn(f"{place_of(cell)} has only one worker: put {{workers}} into its name, or set workers")
 
 
-def _environment_of(cell: StudyCell) -> tuple[str, ...]:
+def _environment_of(cell: Configuration) -> tuple[str, ...]:
     return cell.option("env"), cell.option("env-arg"), cell.option("config")
 
 
-def _without_replay_check(cell: StudyCell) -> StudyCell:
+def _without_replay_check(cell: Configuration) -> Configuration:
     options = [(key, value) for key, value in cell.options if name_of(f"--{key}") != "--replay-check"]
     if "--replay-check" in given(["--config", cell.option("config")]):
         options.append(("replay-check", "false"))
@@ -145,7 +147,7 @@ def with_replay_check(study: Study, profile: Profile, build: Build) -> Study:
     return replace(study, cells=tuple(cells), left_out=(*notes, *study.left_out))
 
 
-def _warn_of_growing_problems(study: Study) -> None:
+def warn_of_design(study: Study) -> None:
     """Warns of strong scaling whose sizes depend on {workers}. The report finds other growth from the records."""
     places = {}
     for cell in study.cells:
@@ -156,7 +158,7 @@ def _warn_of_growing_problems(study: Study) -> None:
         warn(f'{place} is not strong scaling, because its problem grows with the workers: set scaling = "weak"')
 
 
-def _default_options(study: Study, cell: StudyCell, run: Run, build: Build) -> dict[str, str]:
+def _default_options(study: Study, cell: Configuration, run: Run, build: Build) -> dict[str, str]:
     """Defaults for unset options: evaluations for a learning curve, or else a warm-up that fills any replay buffer."""
     options = given(run.arguments)
     learns = cell.shows_learning
@@ -192,9 +194,6 @@ def with_default_options(study: Study, profile: Profile, build: Build) -> Study:
 
 def checked(study: Study, profile: Profile, build: Build, records: Path) -> Study:
     """Notes which configurations the runner rejects. Raises ValueError if one is rejected at every worker count."""
-    if study.directory:
-        _warn_of_growing_problems(study)
-        study = with_replay_check(study, profile, build)
     first_runs = _first_runs(study, profile, build)
     refused: dict[str, Refused] = {}
     warned_groups = set()
@@ -217,18 +216,12 @@ def checked(study: Study, profile: Profile, build: Build, records: Path) -> Stud
                 if warn_of_few_evaluations(place_of(cell), answer["rounds"], every):
                     warned_groups.add(cell.group)
         # The user did not write the configurations that the key `modes` generates, so rejecting one is not an error.
-        is_listed = any(template.name.endswith(f"-{name}") for name in _listed_names(study, template.group))
         lacks_libtorch = template.learns_on_gpu and build.cuda_reason
-        if sweep and not (is_listed or lacks_libtorch) and all(cell.name in refused for cell, _ in sweep):
+        if sweep and not (template.is_listed or lacks_libtorch) and all(cell.name in refused for cell, _ in sweep):
             raise _mistake(study, template, refused[sweep[0][0].name])
     return replace(study, refused={name: str(refusal) for name, refusal in refused.items()})
 
 
-def _listed_names(study: Study, group: str) -> set[str]:
-    written = tomllib.loads(study.source).get("groups", {}).get(group, {})
-    return {f"{row.name}-{{workers}}" for row in MODES} - set(written["cells"]) if "modes" in written else set()
-
-
-def _stems_from(cell: StudyCell, template: StudyCell) -> bool:
+def _stems_from(cell: Configuration, template: Configuration) -> bool:
     counts = [value for _, value in cell.options if value.isdecimal()]
     return cell.name in {template.name, *(fill(template.name, {"workers": count}) for count in counts)}

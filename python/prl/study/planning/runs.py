@@ -7,11 +7,11 @@ import shutil
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Protocol, TypeVar
+from typing import Any
 
 from prl.study.machine.build import Build
 from prl.study.machine.hosts import Host
-from prl.study.running.freshness import SCHEMA_VERSION, record_name
+from prl.study.running.freshness import SCHEMA_VERSION
 from prl.study.planning.configuration import Configuration
 from prl.study.planning.placeholders import fill
 from prl.study.planning.profile import Profile
@@ -24,32 +24,25 @@ from prl.suite import PROGRAM_AS_TYPED
 THEN = "--then"
 
 
-class PlannedCell(Protocol):
-    """What planning and running need of a cell, of whichever kind of rule."""
-
-    @property
-    def name(self) -> str: ...
-    @property
-    def kind(self) -> str: ...
-    @property
-    def near_cores(self) -> bool:
-        """Whether a line's way between cores is anything beside a step (core_distance.py)."""
-
-
-AnyCell = TypeVar("AnyCell", bound=PlannedCell)
-
-
 @dataclass(frozen=True)
 class Run:
-    cell: PlannedCell
+    """One replicate of a configuration."""
+
+    cell: Configuration
     replicate: int
     arguments: tuple[str, ...]
-    record: str
+    record: str  # the name of its record's file
     estimate_seconds: float
-    program: tuple[str, ...] = ()  # none: the runner
-    record_kind: str = "train"
-    hosts: tuple[Host, ...] = ()  # where its MPI ranks span several
-    ranks: int = 1
+    hosts: tuple[Host, ...] = ()  # if its MPI ranks span several
+
+    @property
+    def program(self) -> tuple[str, ...]:
+        """The words that start its program. They are empty for `prl train`."""
+        return self.cell.program
+
+    @property
+    def record_kind(self) -> str:
+        return self.cell.record_kind
 
     @property
     def title(self) -> str:
@@ -60,7 +53,7 @@ class Run:
     def turn_rounds(self) -> int:
         """The rounds of each turn, or 0 if the run cannot pause: only training in rounds on this host's CPU can."""
         cell = self.cell
-        if not isinstance(cell, Configuration) or self.program or self.hosts:
+        if self.program or self.hosts:
             return 0
         if cell.option("algorithm") in TABULAR and cell.option("experience") != "rollouts":
             return 0
@@ -85,8 +78,8 @@ class Run:
 
 
 @dataclass(frozen=True)
-class Comparison:
-    """A question of a study: the steps/s of the fastest of `cells` over those of `against`, perhaps beside a threshold."""
+class Question:
+    """The steps/s of the fastest of `cells` over those of `against`, perhaps beside a threshold."""
 
     cells: tuple[str, ...]
     against: str
@@ -103,33 +96,13 @@ class Stage:
     study: str = ""
     group: str = ""
     shared_launch: bool = False  # one process does all runs of a replicate
-    control: bool = False  # it runs whichever studies are chosen
     # Beyond `runs`, the cells of open questions get further ones until the budget is spent.
-    questions: tuple[Comparison, ...] = ()
+    questions: tuple[Question, ...] = ()
     budget_seconds: float = 0.0
-    further: Callable[[Any, int], Run] | None = field(default=None, compare=False)  # by cell and replicate
+    further: Callable[[Configuration, int], Run] | None = field(default=None, compare=False)  # by cell and replicate
 
 
-def planned_run(
-    cell: PlannedCell,
-    replicate: int,
-    arguments: Iterable[str],
-    estimate_seconds: float,
-    build: Build,
-    program: tuple[str, ...] = (),
-    record_kind: str = "train",
-    sources: str = "",
-) -> Run:
-    """`program` and `sources`, a digest of files, are of runs that are not the runner's alone."""
-    words = tuple(arguments)
-    identity = build.identity_for([*program, *words])
-    if sources:
-        identity["sources"] = sources
-    record = record_name(cell.name, replicate, [*program, *words], identity)
-    return Run(cell, replicate, words, record, estimate_seconds, program, record_kind)
-
-
-def interleave(cells: Iterable[AnyCell], launches: dict[str, int]) -> list[tuple[AnyCell, int]]:
+def interleave(cells: Iterable[Configuration], launches: dict[str, int]) -> list[tuple[Configuration, int]]:
     """Launch rounds over all cells, every second one backwards (A B C, C B A, ...), so that drift hits all alike."""
     forward, passes = list(cells), range(max(launches.values(), default=0))
     return [(cell, index + 1) for index in passes for cell in order_of_pass(forward, index) if index < launches[cell.name]]

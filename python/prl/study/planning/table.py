@@ -16,13 +16,14 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from prl.study.planning import schema
 from prl.study.planning.comparison import Declaration, declarations_of, match
 from prl.study.planning.placeholders import fill
-from prl.study.planning.study_file import check_columns, check_names, listed
+from prl.study.planning.study_file import check_names, listed
 from prl.study.quantities import QUANTITIES
 
 Values = dict[str, Any]
-_OF_AN_ESTIMATE = ("quantity", "estimator", "arguments")
+_OF_AN_ESTIMATE = ("quantity", "estimator", "arguments", "id")
 
 
 @dataclass(frozen=True)
@@ -66,7 +67,7 @@ def _column_sets() -> dict[str, list[Values]]:
 
 
 def _parameter(value: Any, parameters: Values) -> Any:
-    """Looks up a string among the experiment's parameters. Any other value is returned as it is."""
+    """Looks up a string among the study's parameters. Any other value is returned as it is."""
     if not isinstance(value, str):
         return value
     if not parameters:
@@ -118,12 +119,12 @@ def _declaration(study: str, table: Values, column: Values, subjects: list[str],
     standard = QUANTITIES.get(column["quantity"])
     if "target" in table and inspect.isfunction(standard) and "target" in inspect.signature(standard).parameters:
         arguments.setdefault("target", table["target"])
-    for name, value in arguments.items():
-        is_reference = isinstance(value, str) and (name == "target" or value in parameters)
-        arguments[name] = _parameter(value, parameters) if is_reference else value
+    for key, value in arguments.items():
+        is_reference = isinstance(value, str) and (key == "target" or value in parameters)
+        arguments[key] = _parameter(value, parameters) if is_reference else value
     entry["arguments"] = arguments
-    heading = re.sub(r"\W+", "_", column["heading"].replace("/", " per ")).strip("_")
-    entry["id"] = f"{table['id'].removeprefix(f'{study}.')}.{heading}"
+    name = column.get("id") or re.sub(r"\W+", "_", column["heading"].replace("/", " per ")).strip("_")
+    entry["id"] = f"{table['id'].removeprefix(f'{study}.')}.{name}"
     entry |= {"subjects": subjects, "prefix": table["prefix"], "optional": True}
     return declarations_of(study, entry)[0]
 
@@ -133,9 +134,9 @@ def _columns(study: str, table: Values, rows: list[Values], values: Values, para
     for entry in table["columns"]:
         check_names("", "set of columns", [entry] if isinstance(entry, str) else [], _column_sets())
         entries += _column_sets()[entry] if isinstance(entry, str) else [entry]
-    check_columns(entries)
     columns = []
-    for entry in entries:
+    for number, entry in enumerate(entries, 1):
+        schema.validated(schema.Column, entry, f"column {number}")
         keys = {key: value for key, value in entry.items() if key not in _OF_AN_ESTIMATE}
         keys["heading"] = fill(entry["heading"], values)
         keys.setdefault("cell", table.get("cell", "{cell}"))

@@ -11,7 +11,7 @@ from typing import Any
 
 from prl.measuring.decisions import may_stop
 from prl.measuring.estimates import fastest_over_fastest
-from prl.study.planning.runs import Comparison, Stage
+from prl.study.planning.runs import Question, Stage
 from prl.study.running.freshness import RecordError, read_measurement
 
 
@@ -26,7 +26,7 @@ def _speeds(stage: Stage, cell: str, records: Path) -> list[float]:
     return speeds
 
 
-def _ending(question: Comparison, speeds: dict[str, list[float]], planned: int) -> dict[str, Any] | None:
+def _ending(question: Question, speeds: dict[str, list[float]], planned: int) -> dict[str, Any] | None:
     """None for a question that has not got its planned passes."""
     ending = None
     ours = {cell: speeds[cell] for cell in question.cells if len(speeds[cell]) >= planned}

@@ -24,7 +24,8 @@ from prl.study.machine.hosts import command_across
 from prl.study.running.freshness import RecordError, append_fields, check_provenance, is_fresh, read_measurement, remove_stale
 from prl.study.planning.runs import THEN, Run, Stage
 from prl.study.running.import_path import import_settings
-from prl.study.running.progress import Progress, warn
+from prl.study.running.progress import Progress
+from prl.study.warning import warn
 from prl.study.running.scratch import Scratch
 from prl.study.running.sittings import compared_cells, to_repeat
 from prl import core_distance
@@ -95,34 +96,30 @@ class Execution:
             return True
 
     def command(self, run: Run) -> list[str]:
-        is_watched = getattr(run.cell, "times_whole_runs", False) or getattr(run.cell, "copies", 0)
-        style = "plain" if is_watched else "none"
-        progress = () if run.program else ("--progress", style)
-        record = os.path.relpath(self.running / run.record)
-        command = [*import_settings(run.program), *self.words(run), *progress, "--record", record]
+        words = run.words(self.build.program, sys.executable)
+        command = [*import_settings([*run.program, *run.arguments]), *words, *self._record_options(run)]
+        return command_across(run.hosts, run.cell.ranks, command, self.build.program) if run.hosts else command
+
+    def _record_options(self, run: Run) -> list[str]:
+        is_watched = run.cell.times_whole_runs or run.cell.copies
+        options = [] if run.program else ["--progress", "plain" if is_watched else "none"]
+        options += ["--record", os.path.relpath(self.running / run.record)]
         if run.record_kind == COMMAND:
-            command += ["--outputs", str(self.records.parent / "runs")]
-        return command_across(run.hosts, run.ranks, command, self.build.program) if run.hosts else command
+            options += ["--outputs", str(self.records.parent / "runs")]
+        return options
 
     def _arguments(self, run: Run) -> list[str]:
         """The words of the command that follow the program."""
-        return self.command(run)[len(import_settings(run.program)) + len(run.program) :]
-
-    def words(self, run: Run) -> list[str]:
-        """The run as a command without a record."""
-        return run.words(self.build.program, sys.executable)
+        command = self.command(run)
+        return command[len(import_settings([*run.program, *run.arguments])) + len(run.program) :]
 
     @cached_property
     def _cores(self) -> CoreDistance:
         program = self.build.program.with_name(core_distance.PROGRAM)
         return CoreDistance(lambda: core_distance.measure(program))
 
-    def run_stage(self, stage: Stage, due: set[str], progress: Progress) -> None:
-        """Does the runs of `stage` whose records are in `due`, stage.slots at a time."""
-        self.run_stages([stage], due, progress)
-
     def run_stages(self, stages: Sequence[Stage], due: set[str], progress: Progress) -> None:
-        """Their passes are spread over the time that all of them take."""
+        """Does the runs whose records are in `due`. Each stage's passes are spread over the time that all take."""
         with ExitStack() as stack:
             self._scratch = stack.enter_context(Scratch(self.records))
             self._warm: dict[str, WarmProgram] = defaultdict(lambda: stack.enter_context(WarmProgram(folder=self._scratch.folder)))
@@ -145,7 +142,7 @@ class Execution:
     def _in_turns(self, stage: Stage, due: set[str], progress: Progress) -> Series[str, bool]:
         """A pass is one launch of every row. If any of its runs is due, all are done, so that they take turns."""
         rounds = max(run.turn_rounds for run in stage.runs)
-        whole_runs = any(getattr(run.cell, "times_whole_runs", False) for run in stage.runs)
+        whole_runs = any(run.cell.times_whole_runs for run in stage.runs)
         taking = TurnTaking(rounds, partial(self._show_turns, stage, progress), whole_runs)
 
         def take(_: str, index: int) -> bool:
@@ -189,7 +186,7 @@ class Execution:
         launches = []
         for run in runs:
             command = [*self._scratch.mpi_settings, *self.command(run)]
-            copies = getattr(run.cell, "copies", 0)
+            copies = run.cell.copies
             program = Copies(copies, self._scratch.folder) if copies else WarmProgram(folder=self._scratch.folder)
             launches.append(Launch(command, partial(self._allowed_seconds, run), program=program))
             if taking.whole_runs:
@@ -352,7 +349,7 @@ class Execution:
             progress.running([f"{run.title} ({time.monotonic() - begin:.0f} s)"])
 
         watch = LoadWatch(os.sched_getaffinity(0))
-        if warm := getattr(run.cell, "warm", ""):
+        if warm := run.cell.warm:
             try:
                 self._warm[warm].turn(command, self._arguments(run), self._allowed_seconds(run), run.cell.name, tick)
             except BenchmarkError as error:

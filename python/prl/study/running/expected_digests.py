@@ -1,8 +1,8 @@
 """The digests of the parameters with which the quick profile's runs and the stopwatch's must end (docs/reproducing.md).
 
 A synchronous or pipelined run is bitwise identical to one serial run. expected_digests.json has the options of each
-such serial run with its digest, so all modes of a task are held to the same few entries. A server, gossip and workers
-in round-robin order repeat bitwise too, but equal no serial run, so they have entries of their own.
+such serial run with its digest, so all modes of a task are held to the same few entries. Only all-reduce is known to
+keep the serial result. Every other synchronisation method has entries of its own, as have workers in round-robin order.
 """
 
 from __future__ import annotations
@@ -55,8 +55,11 @@ def serial_equivalent(arguments: Sequence[str]) -> str:
         options["lag"] = "1"
     if options.get("shards") == "1":
         del options["shards"]
-    if options.pop("agreement", "none") == "all-reduce":
+    agreement = options.pop("agreement", "none")
+    if agreement == "all-reduce":
         options["shards"] = options["workers"]
+    elif agreement != "none":
+        return ""
     if options.get("all-reduce") == "auto":
         del options["all-reduce"]
     omitted = _WITHOUT_EFFECT if "stop-at-return" in options else (*_WITHOUT_EFFECT, *_EVALUATING)
@@ -66,8 +69,9 @@ def serial_equivalent(arguments: Sequence[str]) -> str:
 def _repeating_options(arguments: Sequence[str]) -> str:
     """The options under which a run's digest is stored, or '' if its result is not fixed."""
     options = _options(arguments)
-    averages = options.get("agreement") in ("server", "gossip") and "schedule" not in options
-    if averages or options.get("order") == "round-robin":
+    is_synchronous = options.get("schedule", "lock-step") == "lock-step" and options.get("device", "cpu") == "cpu"
+    has_own_result = is_synchronous and not serial_equivalent(arguments)
+    if has_own_result or options.get("order") == "round-robin":
         return " ".join(f"--{name} {value}" for name, value in sorted(options.items()) if name != "final-episodes")
     return serial_equivalent(arguments)
 
@@ -161,7 +165,7 @@ def serial_runs(profile: Profile, build: Build) -> list[str]:
         found.update(map(_repeating_options, checked_runs(study, load_profile("default"), build)))
         for cell in study.cells_on(build):
             if cell.times_whole_runs:
-                found.add(serial_equivalent(cell.arguments(study.amounts_of(profile), 1, StepCosts())))
+                found.add(_repeating_options(cell.arguments(study.amounts_of(profile), 1, StepCosts())))
     for workers in GRID_WORKERS:
         for study in quick_studies(studies, workers):
             amounts = study.amounts_of(profile)
@@ -169,7 +173,7 @@ def serial_runs(profile: Profile, build: Build) -> list[str]:
                 if cell.only_with_gpu:
                     continue
                 for replicate in range(1, cell.count(amounts, workers) + 1):
-                    found.add(serial_equivalent(cell.arguments(amounts, replicate, StepCosts())))
+                    found.add(_repeating_options(cell.arguments(amounts, replicate, StepCosts())))
     return sorted(found - {""})
 
 

@@ -31,6 +31,7 @@ from prl.study.command.cell import PROGRAM
 from prl.study.machine.interpreter import describe_interpreter
 from prl.study.machine.software import is_mujoco_task
 from prl.study.planning.configuration import REPEATED_OPTIONS
+from prl.study.running.freshness import digest_of_sources
 from prl.study.running.imports import Imports
 from prl.suite import SUITE
 
@@ -140,10 +141,19 @@ def _native_mujoco() -> str:
     return json.dumps([versions.get("mujoco"), versions.get("gymnasium"), files])
 
 
+def _sources(directory: Path, patterns: tuple[str, ...]) -> str:
+    """The digest of a cell's `sources`. A pattern that matches nothing in `directory` may name files of the suite."""
+    relative = [pattern for pattern in patterns if not os.path.isabs(pattern)]
+    of_suite = [pattern for pattern in relative if not any(directory.glob(pattern)) and any(SUITE.glob(pattern))]
+    digest = digest_of_sources(directory, [pattern for pattern in patterns if pattern not in of_suite])
+    return digest + digest_of_sources(SUITE, of_suite) if of_suite else digest
+
+
 class Inputs:
     """Digests runs' inputs. It reads each once, so a plan's runs agree even if a file is edited meanwhile."""
 
     def __init__(self) -> None:
+        self.sources = cache(_sources)
         self._named_files = cache(_named_files)
         self._python_code = cache(_python_code)
         self._command_code = cache(_command_code)

@@ -9,8 +9,7 @@ from prl.own_files import check_own
 from prl.redaction import OMITTED, Redaction, rewritten_study
 from prl.study.planning.omitted_values import path_from
 from prl.study.planning.quick import is_quick
-from prl.study.planning.study import Study
-from prl.study.planning.study_name import released_names
+from prl.study.planning.study import Study, name_of_file
 from prl.study.running.freshness import RecordError, read_json
 
 _WRITTEN = ("report.*", "estimates.json", "records/*.tar.xz")
@@ -25,8 +24,12 @@ def _plan_in(output: Path) -> dict[str, Any]:
 
 def name_in(output: Path, path: Path) -> str:
     """The name under which the folder has results of the study in this file, or '' if it has none."""
-    stored = _plan_in(output).get("only_studies")
-    return next((name for name in released_names(path) if stored == [name]), "")
+    plan = _plan_in(output)
+    for name in plan.get("only_studies", ()):
+        file = plan["studies"][name].get("file", "")
+        if name == name_of_file(path) or file == path_from(output, path) or (output / file).resolve() == path.resolve():
+            return str(name)
+    return ""
 
 
 def check_output(output: Path, study: Study | None, quick: bool = False) -> None:

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-import shutil
 import sys
 import time
 from collections.abc import Sequence
 from statistics import median
 from typing import TextIO
+
+from rich.console import Console
+from rich.live import Live
+from rich.text import Text
 
 from prl.interleave import clock
 
@@ -16,11 +19,6 @@ _REDRAW_SECONDS = 0.5
 _LOG_SECONDS = 60.0
 # One kind of run may be badly guessed, so it takes several to tell the machine's speed.
 _KINDS_FOR_A_PACE = 3
-
-
-def warn(text: str) -> None:
-    sys.stdout.flush()
-    print(f"reproduce: warning: {text}", file=sys.stderr)
 
 
 class Progress:
@@ -33,6 +31,9 @@ class Progress:
         self._by_stage = by_stage
         self._stream = stream or sys.stdout
         self._terminal = self._stream.isatty()
+        console = Console(file=self._stream)
+        # A thread that redraws by itself would disturb the timings.
+        self._live = Live(console=console, auto_refresh=False, transient=True, redirect_stdout=False, redirect_stderr=False)
         self._left = dict(estimates)
         self._total = len(estimates)
         self._done = 0
@@ -53,7 +54,7 @@ class Progress:
 
     def say(self, text: str) -> None:
         """A line that stays."""
-        self._clear()
+        self.close()
         self._said = time.monotonic()
         print(text, file=self._stream, flush=True)
 
@@ -63,13 +64,9 @@ class Progress:
         if not self._terminal or now - self._drawn < _REDRAW_SECONDS:
             return
         self._drawn = now
-        size = shutil.get_terminal_size()
-        lines = [f"{self._counts(spent)}  {' | '.join(titles)}", *rows][: size.lines]
-        self._clear()
-        self._stream.write("\n".join(line[: size.columns - 1] for line in lines))
-        # The cursor goes back up to the first line, from which _clear() erases.
-        self._stream.write("\x1b[A" * (len(lines) - 1) + "\r")
-        self._stream.flush()
+        lines = [f"{self._counts(spent)}  {' | '.join(titles)}", *rows]
+        self._live.start()
+        self._live.update(Text("\n".join(lines), no_wrap=True, overflow="ellipsis"), refresh=True)
 
     def finished(self, key: str, title: str, seconds: float, share: float = 1.0, note: str = "") -> None:
         """`share`: the part of the machine the run had (1 / slots)."""
@@ -106,10 +103,6 @@ class Progress:
         width = len(str(self._total))
         return f"[{self._done:{width}}/{self._total}] {elapsed} elapsed, {clock(self.seconds_left() - spent)} left"
 
-    def _clear(self) -> None:
-        if self._terminal:
-            self._stream.write("\r\x1b[J")
-
     def close(self) -> None:
-        self._clear()
-        self._stream.flush()
+        """Erases the changing lines, until they are drawn again."""
+        self._live.stop()

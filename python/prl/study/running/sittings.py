@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from prl.study.planning.configuration import STOPWATCH, Configuration
+from prl.study.planning.configuration import STOPWATCH
 from prl.study.planning.placeholders import fill
 from prl.study.planning.runs import Run, Stage
 from prl.study.running.freshness import read_measurement
@@ -21,7 +21,7 @@ def compared_cells(stages: Sequence[Stage]) -> list[set[str]]:
     """A set for each timed group that shows speedups. Groups that share a baseline share a set."""
     sets: list[set[str]] = []
     for stage in stages:
-        cells = [run.cell for run in stage.runs if isinstance(run.cell, Configuration)]
+        cells = [run.cell for run in stage.runs]
         if stage.shared_launch or not any(cell.timed and {"speedup", STOPWATCH} & {*cell.shows} for cell in cells):
             continue
         names = {cell.name for cell in cells}

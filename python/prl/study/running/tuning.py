@@ -14,8 +14,9 @@ from dataclasses import replace
 
 from prl.own_files import check_own
 from prl.study.costs.calibration import StepCosts
+from prl.study.planning.configuration import Configuration
 from prl.study.planning.runs import Run, Stage
-from prl.study.planning.study import Study, StudyCell
+from prl.study.planning.study import Study
 from prl.study.planning.task import Task
 from prl.study.quantities import QUANTITIES
 from prl.study.running.execution import Execution
@@ -50,7 +51,7 @@ def rates_to_try(steps: Mapping[float, Sequence[float]]) -> list[float]:
 class _Search:
     """The learning-rate search of one cell. A seed that misses the target counts with all its steps."""
 
-    def __init__(self, task: Task, study: Study, cell: StudyCell):
+    def __init__(self, task: Task, study: Study, cell: Configuration):
         self.task = task
         self.study = study
         self.cell = cell
@@ -98,7 +99,7 @@ def _run(runs: list[Run], execution: Execution) -> None:
     due = {run.record: ("tuning", run.estimate_seconds) for run in runs if execution.due(run)}
     progress = Progress(due)
     try:
-        execution.run_stage(Stage("tuning", execution.build.usable_cores, tuple(runs)), set(due), progress)
+        execution.run_stages([Stage("tuning", execution.build.usable_cores, tuple(runs))], set(due), progress)
     finally:
         progress.close()
     for cell, reason in execution.failed_cells.items():

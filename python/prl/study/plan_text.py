@@ -1,0 +1,120 @@
+"""Prints the plan: the runs that are due, how long they will take, and what this machine leaves out."""
+
+from __future__ import annotations
+
+import sys
+import textwrap
+from collections.abc import Sequence
+
+from prl.interleave import clock
+from prl.modes import with_usual_spelling
+from prl.study.costs.measuring import stored_costs
+from prl.study.machine.hosts import hostfile_warnings
+from prl.study.planning.estimate import slowness, wall_seconds
+from prl.study.planning.runs import Run, Stage
+from prl.study.planning.task import Costs, Task
+from prl.study.running.execution import budget_key
+from prl.study.running.freshness import RecordError, is_fresh
+from prl.study.running.progress import Progress
+from prl.study.running.sittings import expected_repeats
+from prl.study.warning import warn
+from prl.text_table import line_width
+
+_WIDTH = 100
+
+
+def announce(task: Task, stages: Sequence[Stage], due: set[str], costs: Costs) -> Progress:
+    """Prints the plan of the chosen `stages`, and returns the countdown of the runs whose records are `due`."""
+    progress = _countdown(task, stages, due, slowness(costs))
+    repeats = expected_repeats(stages, due, task.records) if task.repeats_passes else {}
+    for run, seconds in repeats.items():
+        progress.added(run.record, seconds, "repeats")
+    due = due | {run.record for run in repeats}
+
+    runs = [run for stage in stages for run in stage.runs]
+    _print_total(task, runs, due, progress)
+    _print_hosts(task, runs)
+    if repeats:
+        print(f"up to {len(repeats)} finished runs are repeated, so that the runs of each pair are timed together")
+    _print_stages(stages, due, progress)
+    _print_left_out(task)
+    sys.stdout.flush()
+    return progress
+
+
+def _countdown(task: Task, stages: Sequence[Stage], due: set[str], slower: float) -> Progress:
+    estimates = {}
+    for stage in stages:
+        to_do = [run for run in stage.runs if run.record in due]
+        estimates |= {run.record: (stage.title, wall_seconds(stage, run, slower)) for run in to_do}
+        if to_do and stage.budget_seconds:
+            estimates[budget_key(stage)] = (stage.title, stage.budget_seconds * slower)
+    if optimum := task.due_optimum():
+        estimates[optimum.record.name] = (optimum.TITLE, optimum.SECONDS * slower)
+    return Progress(estimates, by_stage=not task.outside)
+
+
+def _print_total(task: Task, runs: list[Run], due: set[str], progress: Progress) -> None:
+    to_do = [run for run in runs if run.record in due]
+    duration = f"about {clock(progress.seconds_left())} to go"
+    if not all(run.estimate_seconds for run in to_do):
+        duration = "the first runs will tell how long it takes"
+    where = f"profile {task.profile.name} on {task.build.machine['cpu']}, {task.build.usable_cores} usable cores:"
+    amount = f"{len(runs)} runs, {len(runs) - len(to_do)} up to date, {duration}"
+    print(where, amount, sep=" " if len(where) + len(amount) < line_width(_WIDTH) else "\n  ")
+
+
+def _print_hosts(task: Task, runs: list[Run]) -> None:
+    if len(task.hosts) > 1 or any(host.hostfile for host in task.hosts):
+        hosts = ", ".join(f"{host.name} ({host.cores} cores)" for host in task.hosts)
+        spanning = sum(bool(run.hosts) for run in runs)
+        print(f"hosts: {hosts}; {spanning} runs span several, and the others stay on the first")
+        for warning in hostfile_warnings(task.hosts, task.build):
+            warn(warning)
+
+
+def _print_stages(stages: Sequence[Stage], due: set[str], progress: Progress) -> None:
+    width = max((len(stage.title) for stage in stages), default=0)
+    for stage in stages:
+        to_do = [run for run in stage.runs if run.record in due]
+        line = f"  {stage.title:{width}} {len(stage.runs):4} runs, {len(to_do):4} to do"
+        if all(run.estimate_seconds for run in to_do):
+            line += f", about {clock(progress.seconds_left({budget_key(stage), *(run.record for run in to_do)}))}"
+        if to_do and stage.budget_seconds:
+            line += ", with further runs for open questions"
+        print(line)
+
+
+def _print_left_out(task: Task) -> None:
+    """Gives each reason once, for the studies that the user has named."""
+    build = task.build
+    if not task.outside and (build.driver_failed or (build.gpus and build.cuda_reason)):
+        warn(f"the rows that learn on the GPU are not run: {build.cuda_reason}")
+    for study in filter(task.names, task.studies):
+        cells_by_reason: dict[str, list[str]] = {}
+        for cell, reason in study.reasons(build).items():
+            cells_by_reason.setdefault(reason, []).append(cell)
+        for reason, (first, *others) in cells_by_reason.items():
+            subject = f"{first} and {len(others)} more are" if others else f"{first} is"
+            print(textwrap.fill(f"{subject} not run: {reason}", _WIDTH, initial_indent="  ", subsequent_indent="    "))
+
+
+def _is_up_to_date(task: Task, run: Run) -> bool:
+    """Unlike Execution.due, this leaves a damaged record where it is."""
+    try:
+        return is_fresh(task.records / run.record, task.build.identity(), run.record_kind)
+    except RecordError:
+        return False
+
+
+def print_dry_run(task: Task) -> None:
+    """Prints the plan and the command of each run that is due. It writes nothing."""
+    costs = stored_costs(task)
+    stages = list(filter(task.chosen, task.stages(costs)))
+    due = [run for stage in stages for run in stage.runs if not _is_up_to_date(task, run)]
+    announce(task, stages, {run.record for run in due}, costs)
+    for run in due:
+        where = f", on {len(run.hosts)} hosts" if run.hosts else ""
+        if run.cell.copies:
+            where = f", {run.cell.copies} at once"
+        print(f"  {run.title}{where}: {with_usual_spelling(run.shown(task.build.program, sys.executable))}")
