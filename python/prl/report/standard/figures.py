@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import hashlib
+import re
 import textwrap
 from collections import defaultdict
 from collections.abc import Sequence
@@ -32,6 +34,13 @@ _CURVE_POINTS = 100
 _LABEL_LETTERS = 44
 # What a learning curve shows is the first of these that its runs have.
 _CURVE_KEYS = {"evaluation_return": "evaluation return", "training_return": "training return", "error": "error of Q"}
+
+
+def file_name(group: Group, what: str) -> str:
+    """A figure's name, which stays unique where a user's name has characters that no file name may have."""
+    name = f"{group.study.name}.{group.name}.{what}"
+    safe = re.sub(r"[^\w.-]", "_", name, flags=re.ASCII)
+    return name if safe == name else f"{safe}-{hashlib.sha256(name.encode()).hexdigest()[:6]}"
 
 
 def _label(text: str, notes: Sequence[str]) -> str:

@@ -131,6 +131,10 @@ class Group:
         return self.known.get(cell.baseline, cell)
 
     @property
+    def targets(self) -> list[float]:
+        return list(dict.fromkeys(cell.target for cell in self.measured if cell.target is not None))
+
+    @property
     def workload(self) -> str:
         """What the group trains, or '' if a command does not say."""
         return "" if self.commands else workload_name(cell.configuration for cell in self.measured)
