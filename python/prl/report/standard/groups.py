@@ -131,6 +131,10 @@ class Group:
         return self.known.get(cell.baseline, cell)
 
     @property
+    def has_speedups(self) -> bool:
+        return bool(self.having("speedup", "launch_speedup"))
+
+    @property
     def targets(self) -> list[float]:
         return list(dict.fromkeys(cell.target for cell in self.measured if cell.target is not None))
 

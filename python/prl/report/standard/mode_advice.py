@@ -13,7 +13,7 @@ from prl.report.standard.commands import options_of_run, train_command
 from prl.report.standard.groups import Cell, Group
 from prl.report.standard.provenance import is_built_in
 from prl.report.standard.races import races_of
-from prl.study.planning.configuration import PLACEHOLDER
+from prl.study.planning.placeholders import PLACEHOLDER
 from prl.study.problem.modes import MOSTLY
 from prl.study.running.stored_steps import TIMING_OPTIONS
 

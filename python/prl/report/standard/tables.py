@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from statistics import median
 
@@ -108,7 +108,7 @@ class Kind:
     rows: Sequence[str]  # a configuration has a row if it has an estimate of one of these comparisons
     columns: dict[str, Column]
     caveats: Callable[[Group, Cell], list[str]] = caveats.of_time
-    not_on_screen: Sequence[str] = ()  # the columns for which a terminal has no room
+    on_screen: dict[str, Column] = field(default_factory=dict)  # narrower forms of some columns, for a terminal
 
     def cells(self, group: Group) -> list[Cell]:
         return group.having(*self.rows)
@@ -140,13 +140,14 @@ class Kind:
         main = {(group.name, cell.label): cell for group, cell in by_size}.values()
         first = [*named, *(cell for group in groups for cell in group.baselines)]
         kept = sorted(found, key=lambda pair: (pair[1] not in first, pair[1] not in main))[:most_rows]
+        narrow = replace(self, columns=self.columns | self.on_screen)
         rows = []
         for group in groups:
             cells = [cell for cell in self.cells(group) if (group, cell) in kept]
             if cells and len(groups) > 1:
                 rows.append(Row([f"{group.title}:", *[""] * (len(self.columns) + 3)]))
-            rows += [self._row(group, cell) for cell in cells]
-        return self._table(self.name, rows).without(*self.not_on_screen).without_empty_columns()
+            rows += [narrow._row(group, cell) for cell in cells]
+        return self._table(self.name, rows).without_empty_columns()
 
 
 SPEEDUP = Kind(
@@ -165,7 +166,7 @@ SPEEDUP = Kind(
         "runs": _runs,
     },
     caveats.of_speed,
-    not_on_screen=("envs", "relative updates per step", "steps/s with start-up"),
+    on_screen=dict.fromkeys(("envs", "relative updates per step", "steps/s with start-up"), lambda group, cell: None),
 )
 CONVERGENCE = Kind(
     "convergence",
@@ -179,6 +180,7 @@ CONVERGENCE = Kind(
         "final error": _estimate("last_error"),
     },
     caveats.of_learning,
+    on_screen={"seconds to the target": _estimate("held_seconds", _plain)},
 )
 COMMUNICATION = Kind(
     "communication",
