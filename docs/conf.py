@@ -23,8 +23,6 @@ include_patterns = ["README.md", ".github/*.md", "docs/*.md", "results/README.md
 include_patterns += ["*/README.md"]
 include_patterns += [f"{folder}/**README.md" for folder in ("core", "experiments", "parallel", "tests")]
 exclude_patterns = [".cache", ".git", ".pytest_cache", ".venv*", "build*", "tests/stored/*/**"]
-# These are links to the reference run, under its earlier names.
-exclude_patterns += ["results/reference/amd-*", "results/reference/intel-*"]
 
 
 def _navigation(_: object, page: str, source: list[str]) -> None:

@@ -1,54 +1,43 @@
-"""Copies what a profile's report is made of to a folder that can be kept: records of the plan, without those of other plans.
+"""Stores a run's records in results/reference, and redraws the stored reports. results/README.md has the steps.
 
-    python -m tools.reference --records results/default/records --output results/reference/default/records
+    python -m tools.reference store results/default results/reference/default
+    python -m tools.reference redraw
 
-The copies have the same content in fewer bytes, rounds as tables (python/prl/row_tables.py). Hosts are renamed host0, host1
-and so on. Exit status: 0, 2 on bad input.
+Exit status: 0, or 2 on bad input.
 """
 
 from __future__ import annotations
 
 import argparse
-import json
+import shutil
 import sys
+from collections import defaultdict
 from pathlib import Path
 from typing import Any
 
-from prl.study.machine import gpu
-from prl.study.costs.calibration import FILE_NAME
-from prl.study.running import settling
-from prl.study.running.archive_file import write_archive
-from prl.study.running.earlier_plan import calibration_records
-from prl.study.running.freshness import RecordError, read_json
+from prl import records as record_files
+from prl.row_tables import read_with_tables
 from prl.redaction import redacted
-from prl.row_tables import as_table, read_with_tables
+from prl.errors import Error
+from prl.report.output import EARLIER_FOLDER
+from prl.report.records.archive import records_in, unpacked
+from prl.report.records.migrate import read_plan
+from prl.report.writing import write_report
+from prl.study.planning.study import built_in_studies
+from prl.study.running.archive_file import write_archive
+from prl.study.running.freshness import read_json
+from prl.study.running.packing import file_text, names_in, plan_of_study
+from prl.suite import SUITE
 
+REFERENCE = SUITE / "results" / "reference"
 _MOST_ROUNDS = 400
 _DIGITS = 5
-
-
-def compact(value: Any, indent: str = "") -> str:
-    """JSON whose objects have a line a member, and whose lists of objects are tables with a line an element."""
-    deeper = indent + " "
-    if isinstance(value, dict) and value:
-        lines = (f"{deeper}{json.dumps(name)}: {compact(member, deeper)}" for name, member in value.items())
-        return "{\n" + ",\n".join(lines) + f"\n{indent}}}"
-    if isinstance(value, list) and len(value) > 1 and isinstance(value[0], dict) and (table := as_table(value)):
-        rows = ",\n".join(deeper + _short(row) for row in table["rows"])
-        return f'{{"columns": {json.dumps(table["columns"])}, "rows": [\n{rows}\n{indent}]}}'
-    return _short(value)
-
-
-def _short(value: Any) -> str:
-    return json.dumps(value, separators=(",", ":"))
-
-
-def names_in(plan: dict[str, Any], folder: Path) -> list[str]:
-    """Of all files that the report reads, or that say where its step costs are from."""
-    names = [run["record"] for run in plan["runs"]] + [plan["optimum"], *sorted(calibration_records(plan)), FILE_NAME]
-    names += [gpu.FILE_NAME, settling.FILE_NAME]
-    names += [path.name for path in folder.glob("calibration.*.*.json")]
-    return [name for name in dict.fromkeys(names) if name and (folder / name).is_file()]
+# In the default run, these studies' long runs keep only their totals and evaluated rounds.
+_THINNED = (
+    *("algorithms", "gossip", "parameter_servers", "rules"),
+    *("schedules", "stopwatch", "tabular", "three_ways"),
+)
+_EVALUATIONS_ONLY = "learning_at_scale"
 
 
 def thinned(record: dict[str, Any]) -> dict[str, Any]:
@@ -105,83 +94,85 @@ def evaluations_only(record: dict[str, Any]) -> dict[str, Any]:
     return {**record, "thinned": True, "diagnostics": [], "curve": curve, "seconds": seconds}
 
 
-def plan_of_study(plan: dict[str, Any], study: str) -> dict[str, Any]:
-    """Its report has that study's page alone."""
-    cells = {name: cell for name, cell in plan.get("cells", {}).items() if cell.get("study") == study}
-    runs = [run for run in plan["runs"] if run.get("cell") in cells]
-    records = {run["record"] for run in runs}
-    return {
-        **plan,
-        "only_studies": [study],
-        "cells": cells,
-        "runs": runs,
-        "comparisons": [entry for entry in plan.get("comparisons", ()) if entry["study"] == study],
-        "unavailable": {cell: why for cell, why in plan.get("unavailable", {}).items() if cell in cells},
-        "failures": {record: why for record, why in plan.get("failures", {}).items() if record in records},
-    }
+def _shortened(record: dict[str, Any], study: str, is_alone: bool) -> dict[str, Any]:
+    if is_alone or study == _EVALUATIONS_ONLY:
+        record = evaluations_only(record)
+    elif study in _THINNED:
+        record = thinned(record)
+    return without_episodes(with_short_curves(record))
+
+
+def store(results: Path, output: Path, only: str = "", whole: bool = False) -> None:
+    """Writes an archive for each study, and one for the plan. Hosts are renamed host0, host1 and so on."""
+    records = records_in(results)
+    plan = plan_of_study(read_plan(records), only) if only else read_plan(records)
+    if not plan["runs"]:
+        raise ValueError(f"{results} has no run of {only or 'any study'}")
+    target = output / "records"
+    if target.is_dir() and any(target.iterdir()):
+        raise ValueError(f"{target} is not empty: remove {output}, or name another folder")
+    studies = {run["record"]: plan["cells"][run["cell"]]["study"] for run in plan["runs"]}
+    archives: dict[str, dict[str, str]] = defaultdict(dict)
+    hosts: set[str] = set()
+    for name in names_in(plan, records):
+        record = record_files.read_json(records / name, read_with_tables)
+        hosts.update(host for host in record.get("hosts", ()) if isinstance(host, str))
+        record = redacted(record, hosts)
+        study = studies.get(name, "plan")
+        archives[study][name] = file_text(name, record if whole else _shortened(record, study, bool(only)))
+    archives["plan"]["plan.json"] = file_text("plan.json", redacted(plan, hosts))
+    target.mkdir(parents=True, exist_ok=True)
+    for study, files in archives.items():
+        write_archive(target / f"{study}.tar.xz", files)
+
+
+def _renew_studies(archive: Path) -> None:
+    """Puts the tree's study files into a stored plan, so that the stored pages follow their edits."""
+    with unpacked(archive) as folder:
+        files = {path.name: path.read_text(encoding="utf-8") for path in folder.iterdir()}
+        plan = read_json(folder / "plan.json", "plan")
+    is_changed = False
+    for name, entry in plan.get("studies", {}).items():
+        study = built_in_studies().get(name)
+        if study and entry.get("built_in") and entry["source"] != study.source:
+            entry["source"] = study.source
+            is_changed = True
+    if is_changed:
+        write_archive(archive, files | {"plan.json": file_text("plan.json", plan)})
+
+
+def redraw(folder: Path) -> None:
+    _renew_studies(folder / "records" / "plan.tar.xz")
+    write_report(folder, folder)
+    shutil.rmtree(folder / EARLIER_FOLDER, ignore_errors=True)  # git has those pages
+    print(f"redrawn: {folder}", flush=True)
+
+
+def _parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(prog="tools.reference", description=__doc__.splitlines()[0])
+    commands = parser.add_subparsers(dest="command", required=True)
+    storing = commands.add_parser("store", help="copy a run's records into small archives")
+    storing.add_argument("results", type=Path, help="the run's folder")
+    storing.add_argument("output", type=Path, help="a folder that has no records yet")
+    storing.add_argument("--only", default="", metavar="STUDY", help="only this study's totals and evaluated returns")
+    storing.add_argument("--whole", action="store_true", help="do not shorten the records")
+    redrawing = commands.add_parser("redraw", help="redraw stored reports with the tree's study files")
+    redrawing.add_argument("folders", nargs="*", type=Path, metavar="FOLDER", help="default: all in results/reference")
+    return parser
 
 
 def main(arguments: list[str] | None = None) -> int:
-    parser = argparse.ArgumentParser(prog="tools.reference", description=(__doc__ or "").splitlines()[0])
-    parser.add_argument("--records", type=Path, required=True)
-    parser.add_argument("--output", type=Path, required=True, help="a new or empty folder")
-    parser.add_argument("--archives", action="store_true", help="write STUDY.tar.xz for each study, and plan.tar.xz")
-    parser.add_argument("--thin", default="", metavar="STUDY,...",
-                        help=f"in these studies, runs of over {_MOST_ROUNDS} rounds keep only totals and evaluated rounds")
-    parser.add_argument("--short-curves", action="store_true",
-                        help=f"keep {_DIGITS} significant digits of curves and rounds' times, and no diagnostics")
-    parser.add_argument("--no-episodes", action="store_true",
-                        help="keep the final evaluation's mean and standard error, but not each episode's return")
-    parser.add_argument("--only", metavar="STUDY", help="copy this study alone")
-    parser.add_argument("--evaluations-only", action="store_true",
-                        help="keep only totals and evaluated returns, which is all that learning_at_scale reads")
-    options = parser.parse_args(arguments)
+    options = _parser().parse_args(arguments)
     try:
-        plan = read_json(options.records / "plan.json", "plan")
-    except RecordError as error:
+        if options.command == "store":
+            store(options.results, options.output, options.only, options.whole)
+            return 0
+        stored = [archive.parents[1] for archive in sorted(REFERENCE.glob("**/records/plan.tar.xz"))]
+        for folder in options.folders or stored:
+            redraw(folder)
+    except (ValueError, Error) as error:
         print(f"reference: {error}", file=sys.stderr)
         return 2
-    if options.output.is_dir() and any(options.output.iterdir()):
-        print(f"reference: {options.output} is not empty: remove it, or name another folder", file=sys.stderr)
-        return 2
-    if options.only:
-        plan = plan_of_study(plan, options.only)
-        if not plan["runs"]:
-            print(f"reference: --only names {options.only}, of which the plan has no run", file=sys.stderr)
-            return 2
-    cells = plan.get("cells", {})
-    studies = {run["record"]: cells.get(run.get("cell"), {}).get("study", "runs") for run in plan["runs"]}
-    thin = set(options.thin.replace(",", " ").split())
-    if unknown := thin - set(studies.values()):
-        print(f"reference: --thin names {', '.join(sorted(unknown))}, of which the plan has no run", file=sys.stderr)
-        return 2
-    by_study: dict[str, dict[str, str]] = {}
-    hosts: set[str] = set()
-    for name in [*names_in(plan, options.records), "plan.json"]:  # the plan last, when all hosts are known
-        try:
-            document = plan if name == "plan.json" else read_with_tables((options.records / name).read_text(encoding="utf-8"))
-        except ValueError as error:
-            print(f"reference: {options.records / name} is torn or no record ({error})", file=sys.stderr)
-            return 2
-        hosts.update(host for host in document.get("hosts", ()) if isinstance(host, str))
-        document = redacted(document, hosts)
-        study = studies.get(name, "plan")
-        copy = thinned(document) if study in thin else document
-        if options.evaluations_only:
-            copy = evaluations_only(copy)
-        if options.short_curves:
-            copy = with_short_curves(copy)
-        if options.no_episodes:
-            copy = without_episodes(copy)
-        # The report reads gpu.sh's document as plain JSON.
-        by_study.setdefault(study, {})[name] = (json.dumps(copy) if name == gpu.FILE_NAME else compact(copy)) + "\n"
-    options.output.mkdir(parents=True, exist_ok=True)
-    for study, files in by_study.items():
-        if options.archives:
-            write_archive(options.output / f"{study}.tar.xz", files)
-            continue
-        for name, text in files.items():
-            (options.output / name).write_text(text, encoding="utf-8")
     return 0
 
 

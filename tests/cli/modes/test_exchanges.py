@@ -7,12 +7,12 @@ import sys
 from pathlib import Path
 
 import pytest
+from exchange_traffic import traffic_of
 from program import PRL, ROOT, read_json
 
 sys.path.insert(0, str(ROOT))
 
 from experiments.hosts.exchanges import AGREEMENTS, parse_arguments  # noqa: E402
-from experiments.simulation.traffic import traffic_of  # noqa: E402
 
 PARAMETERS = 67_331
 

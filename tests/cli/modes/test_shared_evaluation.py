@@ -101,8 +101,8 @@ def test_two_interpreters_play_at_the_same_time(tmp_path, mode):
     assert record["final_evaluation"]["returns"] == [301, 401]
 
 
-def test_the_parallel_long_trainings_divide_their_python_evaluation(tmp_path):
-    cells = [cell for cell in study_named("long_training").cells if ".lander-" in cell.name and cell.option("collect")]
+def test_the_parallel_trainings_of_the_stopwatch_divide_their_python_evaluation(tmp_path):
+    cells = [cell for cell in study_named("stopwatch").cells if ".lander-" in cell.name and cell.option("collect")]
     assert cells
     for cell in cells:
         names = ("evaluation-episodes", "evaluation-instances")

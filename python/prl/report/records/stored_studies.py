@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from dataclasses import fields, replace
 from typing import Any
 
@@ -31,13 +32,24 @@ def _configuration(planned: dict[str, Any]) -> Configuration:
     return Configuration(**keys | {"options": tuple(planned["options"].items())})
 
 
+def _comparisons(plan: Plan, name: str, of_today: Iterable[Declaration]) -> tuple[Declaration, ...]:
+    """The planned comparisons keep their meaning, and the standard ones of later releases join them."""
+    planned = tuple(_planned_comparisons(plan, name))
+    ids = {declaration.id for declaration in planned}
+    return (*planned, *(declaration for declaration in of_today if declaration.id not in ids))
+
+
 def _retired_study(plan: Plan, name: str) -> Study:
     """A study without a file: the plan's configurations and comparisons, and the standard page."""
     cells = tuple(_configuration(cell) for cell in plan["cells"].values() if cell["study"] == name)
-    planned = tuple(_planned_comparisons(plan, name))
-    comparisons = planned + standard_comparisons(name, cells, planned)
+    standard: list[Declaration] = []
+    for group in dict.fromkeys(cell.group for cell in cells):
+        # A group without a baseline has no standard comparisons.
+        with suppress(ValueError):
+            standard += standard_comparisons(name, [cell for cell in cells if cell.group == group])
     study = stored_study(name, "", outside=True)
-    return replace(study, title=plan["studies"][name].get("title", name), cells=cells, comparisons=comparisons)
+    title = plan["studies"][name].get("title", name)
+    return replace(study, title=title, cells=cells, comparisons=_comparisons(plan, name, standard))
 
 
 def _study(plan: Plan, name: str) -> Study:
@@ -49,11 +61,8 @@ def _study(plan: Plan, name: str) -> Study:
     study = stored_study(name, entry.get("source", ""), outside=not entry.get("built_in"))
     if entry.get("built_in"):
         return study
-    # The standard comparisons keep the meaning with which they were planned, and those of later releases join them.
-    planned = tuple(_planned_comparisons(plan, name))
-    ids = {declaration.id for declaration in planned}
-    later = tuple(declaration for declaration in study.comparisons if declaration.id not in ids)
-    return replace(study, comparisons=planned + later, left_out=tuple(entry.get("left_out", ())))
+    comparisons = _comparisons(plan, name, study.comparisons)
+    return replace(study, comparisons=comparisons, left_out=tuple(entry.get("left_out", ())))
 
 
 def studies_in(plan: Plan) -> dict[str, Study]:

@@ -9,17 +9,64 @@ from pathlib import Path
 from typing import Any
 
 from prl.redaction import redacted
+from prl.report.records.migrate import Plan, read_plan
+from prl.row_tables import as_table
+from prl.study.costs import calibration
 from prl.study.machine import gpu
 from prl.study.running.archive_file import write_archive
-from prl.study.running.freshness import read_json
+from prl.study.running.earlier_plan import calibration_records
 from prl.thread_traits import traits_of
-from tools.reference import compact, names_in, plan_of_study
 
 FILE_NAME = "packed.tar.xz"
 # Diagnostics and the distances between cores make most of a record's size, and warnings may quote paths.
 _LEFT_OUT = ("diagnostics", "cores", "warnings")
 _KEPT_OF_ACCOUNTING = ("rounds", "ideal_speedup", "shares", "thread_gradient_bytes")
 _FAILED = "the run failed, and the packed run leaves out its message"
+
+
+def _compact(value: Any, indent: str = "") -> str:
+    """JSON with a line for each member of an object, and with lists of objects as tables (prl/row_tables.py)."""
+    deeper = indent + " "
+    if isinstance(value, dict) and value:
+        lines = (f"{deeper}{json.dumps(name)}: {_compact(member, deeper)}" for name, member in value.items())
+        return "{\n" + ",\n".join(lines) + f"\n{indent}}}"
+    if isinstance(value, list) and len(value) > 1 and isinstance(value[0], dict) and (table := as_table(value)):
+        rows = ",\n".join(deeper + _short(row) for row in table["rows"])
+        return f'{{"columns": {json.dumps(table["columns"])}, "rows": [\n{rows}\n{indent}]}}'
+    return _short(value)
+
+
+def _short(value: Any) -> str:
+    return json.dumps(value, separators=(",", ":"))
+
+
+def file_text(name: str, document: dict[str, Any]) -> str:
+    """A record in few bytes. The report reads the document of experiments/gpu.sh as plain JSON."""
+    return (json.dumps(document) if name == gpu.FILE_NAME else _compact(document)) + "\n"
+
+
+def names_in(plan: Plan, folder: Path) -> list[str]:
+    """The files that the report reads, or that say where its step costs are from."""
+    names = [run["record"] for run in plan["runs"]]
+    names += [plan["optimum"], *sorted(calibration_records(plan)), calibration.FILE_NAME, gpu.FILE_NAME]
+    names += [path.name for path in folder.glob("calibration.*.*.json")]
+    return [name for name in dict.fromkeys(names) if name and (folder / name).is_file()]
+
+
+def plan_of_study(plan: Plan, study: str) -> Plan:
+    """The plan of one study, whose report has that study's page alone."""
+    cells = {name: cell for name, cell in plan["cells"].items() if cell["study"] == study}
+    runs = [run for run in plan["runs"] if run["cell"] in cells]
+    records = {run["record"] for run in runs}
+    return plan | {
+        "only_studies": [study],
+        "studies": {name: entry for name, entry in plan["studies"].items() if name == study},
+        "cells": cells,
+        "runs": runs,
+        "comparisons": [entry for entry in plan["comparisons"] if entry["study"] == study],
+        "unavailable": {cell: reason for cell, reason in plan["unavailable"].items() if cell in cells},
+        "failures": {record: reason for record, reason in plan["failures"].items() if record in records},
+    }
 
 
 def _short_accounting(record: dict[str, Any]) -> dict[str, Any]:
@@ -44,24 +91,18 @@ def _shared_record(record: dict[str, Any]) -> dict[str, Any]:
 
 def pack(records: Path, archive: Path, study: str = "") -> None:
     """Writes the plan and its records, or only a study's, into `archive`. Raises RecordError for a damaged plan."""
-    plan = read_json(records / "plan.json", "plan")
+    plan = read_plan(records)
     names = names_in(plan, records)
     if study:
         plan = plan_of_study(plan, study)
         of_study = {run["record"] for run in plan["runs"]}
         names = [name for name in names if name in of_study or name == gpu.FILE_NAME]
     plan["failures"] = dict.fromkeys(plan["failures"], _FAILED)
-    # The comparisons are left out, since the study files declare them for all records.
-    del plan["comparisons"]
-    for entry in plan.get("studies", {}).values():
-        entry["file"] = Path(entry["file"]).name
+    for entry in plan["studies"].values():
+        if "file" in entry:
+            entry["file"] = Path(entry["file"]).name
     documents = {"plan.json": plan}
     for name in names:
         document = json.loads((records / name).read_text(encoding="utf-8"))
         documents[name] = _shared_record(document) if document.get("kind") == "train" else document
-    documents = {name: redacted(document) for name, document in documents.items()}
-    files = {name: compact(document) + "\n" for name, document in documents.items()}
-    if gpu.FILE_NAME in files:
-        # The report reads gpu.sh's document as plain JSON.
-        files[gpu.FILE_NAME] = json.dumps(documents[gpu.FILE_NAME]) + "\n"
-    write_archive(archive, files)
+    write_archive(archive, {name: file_text(name, redacted(document)) for name, document in documents.items()})

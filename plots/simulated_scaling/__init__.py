@@ -1,2 +1,0 @@
-"""The report's section on scaling past this machine: simulated communication, predicted speedups, the document's shape."""
-

@@ -1,1 +1,0 @@
-"""What a user waits for: whole trainings to a target return by parallel mode, from launch to exit."""
