@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
@@ -74,9 +75,14 @@ class RecordSet:
         return replace(self, plan={**self.plan, "machine": machines[0]})
 
 
-def _machine_text(machine: dict[str, Any]) -> str:
-    assumed = " (an assumed number, so their timings are void)" if "real_cores" in machine else ""
-    return f"{machine['usable_cores']} cores of {machine['cpu']}{assumed}"
+def describe_machine(plan: dict[str, Any]) -> str:
+    """The CPU, its instruction set and its cores. Virtual machines give several generations of a CPU the same name."""
+    machine = plan["machine"]
+    cpu = re.sub(r"\((R|TM)\)| Processor\b", "", machine["cpu"])
+    cores = "1 core" if machine["usable_cores"] == 1 else f"{machine['usable_cores']} cores"
+    if "real_cores" in machine:
+        cores += " (an assumed number, so its timings are void)"
+    return ", ".join(filter(None, [cpu, plan["build"].get("instruction_set"), cores]))
 
 
 def _stale_reasons(plan: dict[str, Any]) -> dict[str, str]:
@@ -87,7 +93,7 @@ def _stale_reasons(plan: dict[str, Any]) -> dict[str, str]:
             reason += f" with profile {origin['profile']['name']}"
         machine = origin["machine"]
         if any(machine.get(key) != plan["machine"].get(key) for key in ("cpu", "caches", "usable_cores", "real_cores")):
-            reason += f" on another machine, with {_machine_text(machine)}"
+            reason += f" on another machine: {describe_machine(origin)}"
         reasons |= dict.fromkeys(origin["cells"], reason)
     return reasons
 
