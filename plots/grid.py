@@ -97,7 +97,7 @@ def _mode_rows(grid: Grid, modes: Iterable[str], cell_of: Callable[[Point], Cell
 
 def speedup_table(grid: Grid, intervals: bool = True) -> Table:
     rows = _mode_rows(grid, grid.modes, lambda point: numbers.fixed(point.speedup, 2, interval=intervals))
-    return Table("speedups", ["mode", *grid.groups], list(rows))
+    return Table("grid_speedups", ["mode", *grid.groups], list(rows))
 
 
 def extremes(grid: Grid, modes: Iterable[str]) -> list[Point]:

@@ -5,12 +5,13 @@ import math
 from dataclasses import replace
 
 import pytest
-from plots.pages import stopwatch
-from plots.pages.standard import whole_runs
 from stand_in import STAND_IN
 
+from prl.report.pages import markdown_text, screen_text
 from prl.report.records import load_records
+from prl.report.results import Results
 from prl.study import reproduce
+from prl.suite.plots.front import timed_trainings
 
 SHORTER = {
     "cheetah": {"envs": "2", "steps-per-round": "32", "minibatch": "32", "evaluate-every": "1", "hidden": "8"},
@@ -61,26 +62,24 @@ def test_the_gpus_gain_is_that_of_its_learning_and_only_equal_steps_give_a_speed
     assert counts["rounds"] == GPU_ROUNDS
     if has_same_steps:
         records.runs["stopwatch.cheetah-serial"][1]["counts"] = counts
-    (group,) = stopwatch.timed_trainings(records)
-    assert not any(estimate.faults for estimate in stopwatch.timed_trainings(measured)[0].cells[-1].estimates.values())
-    (sentence,) = whole_runs.gpu_sentences(group)
-    assert "0.75" in sentence and sentence in whole_runs.sentence(group)
-    label, _, speedup, *_ = whole_runs.table(group).rows[-1].cells
-    assert label.startswith("GPU") and speedup[0].isdigit() == has_same_steps
+    (training,) = timed_trainings(Results(records))
+    (gain,) = training.of_group("gpu_learning")
+    assert gain.value == pytest.approx(0.75)
+    assert bool(training.runs[-1].speedup) == has_same_steps
+    assert "0.75" in screen_text("screen/headline", {"results": Results(records), "trainings": [training]})
 
 
 def test_a_large_network_on_the_gpu_stands_beside_the_serial_run_and_auto(measured):
     seconds = {"workers.large_sac-serial": 9, "workers.large_sac-auto": 3, "workers.large_sac-gpu-2": 1}
-    (table,) = stopwatch.large_network_blocks(scripted(measured, seconds))
-    serial, auto, gpu = (row.cells for row in table.rows)
+    table = Results(scripted(measured, seconds)).studies["workers"].item("large_networks")
+    serial, auto, gpu = (row.cells for row in table.measured)
     assert (serial[1], auto[1][:4], gpu[1][:3]) == ("serial", "auto", "GPU")
-    assert [float(cell) for cell in (*auto[3:], *gpu[3:])] == [2.5, 3, 5, 9]
+    assert [cell.value for cell in (*auto[3:], *gpu[3:])] == pytest.approx([2.5, 3, 5, 9])
 
 
 @pytest.mark.parametrize(("gpu_seconds", "is_explained"), [(6, True), (1, False)])
-def test_a_small_gain_on_the_headline_is_set_beside_that_on_a_large_network(measured, gpu_seconds, is_explained):
+def test_a_small_gain_on_the_headline_is_explained_above_that_on_a_large_network(measured, gpu_seconds, is_explained):
     seconds = {"stopwatch.cheetah-threads-2": 3, "stopwatch.cheetah-gpu-2": gpu_seconds}
-    seconds |= {"workers.large_sac-serial": 9, "workers.large_sac-gpu-2": 1}
-    (group,) = stopwatch.timed_trainings(scripted(measured, seconds))
-    (sentence,) = whole_runs.gpu_sentences(group)
-    assert ("launches" in sentence) == ("9.00" in sentence) == is_explained
+    results = Results(scripted(measured, seconds | {"workers.large_sac-serial": 9, "workers.large_sac-gpu-2": 1}))
+    text = markdown_text("front/headline", {"results": results, "trainings": timed_trainings(results)})
+    assert ("kernel launches" in text) == is_explained and "9.00" in text

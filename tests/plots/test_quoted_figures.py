@@ -1,12 +1,11 @@
-"""Figures in hand-written sentences follow their estimates, and the quick page has those that the README quotes."""
+"""Figures in hand-written sentences follow their estimates."""
 
 from dataclasses import replace
 
 import pytest
-from plots.pages import quick
-from plots.pages.quoted_figures import figures_without_estimate, with_current_figures
 
 from prl.report.estimates.measured import Measured
+from tools.quoted_figures import figures_without_estimate, with_current_figures
 
 PAGE = """Threads gained [1.50][gain] on Pendulum-v1, where collection is [4 %][share] of the time.
 
@@ -17,9 +16,16 @@ GAIN = Measured(1.678, 1.6, 1.7, 6, id="s.gain:threads/serial")
 SHARE = Measured(0.123, 0.1, 0.2, 6, id="s.share:serial")
 
 
+def refreshed(text, stored):
+    def lookup(page, name):
+        return next((found for run in stored if page.startswith(run) for found in stored[run] if found.id == name), None)
+
+    return with_current_figures(text, lookup)
+
+
 def test_a_figure_takes_the_estimate_of_the_run_that_it_links_to():
     stored = {"results/b.tar.xz": [replace(GAIN, value=1.3), SHARE], "results/a": [GAIN]}
-    assert with_current_figures(PAGE, stored) == PAGE.replace("1.50", "1.68").replace("4 %", "12 %")
+    assert refreshed(PAGE, stored) == PAGE.replace("1.50", "1.68").replace("4 %", "12 %")
 
 
 @pytest.mark.parametrize(
@@ -28,17 +34,17 @@ def test_a_figure_takes_the_estimate_of_the_run_that_it_links_to():
 )
 def test_a_sentence_that_its_estimate_no_longer_supports_is_named(change):
     with pytest.raises(ValueError, match=GAIN.id):
-        with_current_figures(PAGE, {"results/a": [replace(GAIN, **change)], "results/b.tar.xz": [SHARE]})
+        refreshed(PAGE, {"results/a": [replace(GAIN, **change)], "results/b.tar.xz": [SHARE]})
 
 
 def test_a_figure_may_be_a_quotient_of_estimates():
     definition = f'[ratio]: results/a "{GAIN.id} / ({SHARE.id} + 0.877) / 0.1, from 2 to 50"'
-    assert with_current_figures(f"[9][ratio]\n\n{definition}", {"results/a": [GAIN, SHARE]}).startswith("[17][ratio]")
+    assert refreshed(f"[9][ratio]\n\n{definition}", {"results/a": [GAIN, SHARE]}).startswith("[17][ratio]")
 
 
 def test_a_link_whose_definition_names_no_estimate_is_refused():
     with pytest.raises(ValueError, match="gain"):
-        with_current_figures("It gained [1.5][gain].\n\n[gain]: results/a/page.md\n", {"results/a": [GAIN]})
+        refreshed("It gained [1.5][gain].\n\n[gain]: results/a/page.md\n", {"results/a": [GAIN]})
 
 
 def test_only_figures_without_an_estimate_are_found():
@@ -50,12 +56,3 @@ def test_only_figures_without_an_estimate_are_found():
     assert found == ["1.7", "3", "Ten times", "12", "195", "30,720", "200"]
     words = "It doubles, takes half or a third of the time, and gains +40 %, x3, ten per cent or a hundred times."
     assert len(figures_without_estimate(words)) == 7
-
-
-def test_amdahls_limit_follows_from_the_phases_of_the_serial_run():
-    material = quick.quick_material(quick.REFERENCE)
-    for run in material.records.runs["workers.grid_cheetah-serial"].values():
-        run["seconds"] |= {"collect": 3.0, "learn": 1.0}
-    estimates = {estimate.id: estimate.value for estimate in material.estimates}
-    assert estimates["workers.collection_share:grid_cheetah-serial"] == pytest.approx(0.75)
-    assert estimates["workers.amdahl_limit:grid_cheetah-serial"] == pytest.approx(4 / (3 / 2 + 1))

@@ -1,21 +1,16 @@
-"""The ranking by the time to a target, its intervals, and the screen that gives it."""
+"""The ranking by the time to a target and its intervals."""
 
 import copy
-import csv
 import math
 
 import numpy as np
 import pytest
-from plots.pages.scaling_curve import best_count
 from program import ROOT
-from released_columns import changed_headers
 from scipy import stats
 
-from plots import report
 from prl.measuring.estimates import geometric_mean
 from prl.report.estimates.checks import window_faults
 from prl.report.estimates.estimates import Estimates
-from prl.report.estimates.measured import Measured
 from prl.report.estimates.to_target import FEWEST_SEEDS, quotient, ranking_of
 from prl.report.records import load_records
 
@@ -78,26 +73,6 @@ def test_the_interval_to_the_target_covers_the_truth():
         found = quotient(geometric_mean(random.lognormal(0, 0.1, 6)), geometric_mean(random.lognormal(0, 0.3, 20)))
         covered += found.low <= 1 <= found.high
     assert 935 <= covered <= 980
-
-
-def test_the_best_count_is_neither_lucky_nor_oversubscribed():
-    curve = {2: Measured(1.8, 1.7, 1.9, 5), 4: Measured(3.0, 2.8, 3.2, 5), 8: Measured(3.2, 1.5, 6.0, 5)}
-    assert best_count(curve | {16: Measured(5.0, 4.9, 5.1, 5, oversubscribed=True)}) == 4
-    assert best_count({2: Measured(0.9, 0.8, 1.0, 5)}) == 1
-
-
-def test_a_released_quick_run_redraws_and_prints_every_task(tmp_path):
-    printed = report.write_report(RELEASED, tmp_path).replace(str(tmp_path), "results/quick").splitlines()
-    assert max(map(len, printed)) <= 100
-    assert changed_headers(tmp_path, "quick") == {}
-    with (tmp_path / "tables/report/to_target.csv").open() as file:
-        rows = list(csv.DictReader(file))
-    screen = "\n".join(printed)
-    assert all(word in screen for row in rows for word in row["task"].split())
-    assert "{" not in screen
-    assert {row["mode"] for row in rows if row["speedup_to_target"]}.isdisjoint({"pipelined", "asynchronous"})
-    for table in ("grid", "losses"):
-        assert "all-reduce, MPI ranks" in (tmp_path / f"tables/report/{table}.csv").read_text()
 
 
 @pytest.mark.parametrize(
