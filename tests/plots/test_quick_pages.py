@@ -57,7 +57,7 @@ def scripted(records, **phases):
 def test_a_quick_run_has_two_pages_and_ends_with_its_bars_and_its_check(tmp_path):
     lines = write_report(QUICK_RUN, tmp_path).replace(str(tmp_path), "results/quick").splitlines()
     assert {path.name for path in tmp_path.glob("**/*.html")} == {"report.html", "grid.html"}
-    assert lines[-1].startswith("Passed: 193 of 193") and max(map(len, lines)) <= 80
+    assert lines[-1].startswith("Passed: 179 of 179") and max(map(len, lines)) <= 80
     bars = [line.split()[0] for line in lines[-SCREEN_LINES:] if "####" in line]
     assert bars == ["serial", "threads", "processes", "MPI", "auto"]
     assert "Failed checks" not in (tmp_path / "report.md").read_text()
@@ -91,11 +91,11 @@ def test_a_run_is_ranked_among_other_machines_but_not_against_itself_or_a_damage
 def test_another_digest_is_named_and_fails_the_last_line(folder):
     edit(next(folder.glob("workers.grid_sac-mpi-2.*")), parameters_digest="0123")
     lines = printed_lines(folder)
-    assert lines[-1].startswith("FAILED: 192 of 193") and "0123" in "\n".join(lines)
+    assert lines[-1].startswith("FAILED: 178 of 179") and "0123" in "\n".join(lines)
 
 
 def test_a_failed_run_fails_the_last_line_and_has_its_command_but_skipped_ones_have_none(folder):
-    plan = json.loads((folder / "plan.json").read_text())
+    plan = load_records(folder).plan
     planned = [entry for entry in plan["runs"] if entry["cell"] == "workers.grid_sac-mpi-2"]
     edit(folder / "plan.json", failures={entry["record"]: "overheated" for entry in planned[1:]})
     assert printed_lines(folder)[-1].startswith("FAILED")
