@@ -106,7 +106,7 @@ def test_a_failed_run_fails_the_last_line_and_has_its_command_but_skipped_ones_h
 
 def test_a_run_without_the_headline_prints_the_grid():
     lines = printed_lines(ROOT / "tests/stored/fe86b803/quick.tar.xz")
-    assert any(line.startswith("all-reduce threads") for line in lines) and lines[-1].startswith("Passed")
+    assert any(line.startswith("learner threads") for line in lines) and lines[-1].startswith("Passed")
 
 
 def test_the_steal_is_the_mean_of_the_chosen_runs(records):
