@@ -17,7 +17,7 @@ ALLOWED = {
 }
 # The folders of runner/; each may include those before it. The files directly in runner/ come last.
 RUNNER_LAYERS = ("process", "config", "loop", "io", "trainers", "tabular", "launch", "cli", "tune")
-# Python folders; each may import those before it.
+# Python folders. Each may import prl, and none of the others. Only the peers in benchmarks/ share the programs of experiments/.
 PACKAGES = ("python/prl", "experiments", "plots", "benchmarks")
 # Scalar formulas that a rule and a kernel share: headers without a library behind them.
 SHARED = {
@@ -75,10 +75,13 @@ def runner_faults(root: pathlib.Path) -> list[str]:
 def imports_of(path: pathlib.Path) -> list[tuple[int, str]]:
     """The line and the dotted name of each import, also inside a function or through import_module()."""
     found = []
-    for node in ast.walk(ast.parse(path.read_text())):
+    tree = ast.parse(path.read_text())
+    # What only the annotations need is never imported.
+    tree.body = [node for node in tree.body if not (isinstance(node, ast.If) and ast.unparse(node.test) == "TYPE_CHECKING")]
+    for node in ast.walk(tree):
         if isinstance(node, ast.Import):
             found += [(node.lineno, alias.name) for alias in node.names]
-        elif isinstance(node, ast.ImportFrom):
+        elif isinstance(node, ast.ImportFrom) and not node.level:
             found += [(node.lineno, f"{node.module}.{alias.name}") for alias in node.names]
         elif isinstance(node, ast.Call) and ast.unparse(node.func).endswith("import_module"):
             found += [(node.lineno, name.value) for name in node.args[:1] if isinstance(name, ast.Constant)]
@@ -88,13 +91,14 @@ def imports_of(path: pathlib.Path) -> list[tuple[int, str]]:
 def import_faults(root: pathlib.Path) -> list[str]:
     found = []
     imports = {}
-    for index, folder in enumerate(PACKAGES):
+    for folder in PACKAGES:
         for path in sorted((root / folder).rglob("*.py")):
             module = ".".join(path.relative_to((root / folder).parent).with_suffix("").parts).removesuffix(".__init__")
             imports[module] = imports_of(path)
             for line, name in imports[module]:
-                if name.split(".")[0] in PACKAGES[index + 1 :]:
-                    found.append(f"{path.relative_to(root)}:{line}: imports {name}, which builds on {folder}")
+                is_peer = path.is_relative_to(root / "benchmarks/peers") and name.startswith("experiments.subjects")
+                if name.split(".")[0] in set(PACKAGES) - {folder} and not is_peer:
+                    found.append(f"{path.relative_to(root)}:{line}: imports {name}, but {folder} may import only prl")
     graph = {module: {name if name in imports else name.rpartition(".")[0] for _, name in names} for module, names in imports.items()}
     try:
         graphlib.TopologicalSorter(graph).prepare()

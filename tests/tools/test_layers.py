@@ -10,9 +10,10 @@ from check_include_layers import faults
         ("runner/a.cpp", "#include <torch/torch.h>", False),
         ("runner/a.cpp", '#include "benchmarks/a.hpp"', False),
         ("runner/a.cpp", '#include "parallel/a.hpp"', True),
-        ("python/prl/a.py", "import prl.study.planning.study", False),
+        ("python/prl/a.py", "import experiments.subjects", False),
         ("experiments/a.py", "def f():\n    from plots import report", False),
-        ("plots/a.py", "from experiments import study", True),
+        ("plots/a.py", "from experiments import study", False),
+        ("plots/a.py", "from prl import study", True),
         ("plots/a.py", "def f():\n    import_module('plots.a')", False),
     ],
 )
