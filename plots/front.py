@@ -8,7 +8,7 @@ from contextlib import ExitStack, suppress
 from prl.report import numbers
 from prl.report.results import Results
 from prl.report.standard.whole_runs import Training, WholeRun, trainings_of
-from prl.report.tables import Row, Table
+from prl.report.tables import Cell, Row, Table
 from prl.report.writing import opened
 from prl.study.machine.software import NO_GPU
 from prl.study.planning.quick import HEADLINE_GROUP, STOPWATCH_STUDY
@@ -66,7 +66,7 @@ def _machine_row(training: Training, is_this_run: bool) -> Row:
     serial = training.baseline
     serial_seconds = serial.estimates["run_seconds"].value
     best = training.ranked[0]
-    cells = [
+    cells: list[Cell] = [
         "this run" if is_this_run else _cpu_name(training),
         training.group.records.usable_cores,
         numbers.fixed(serial_seconds, 1),

@@ -89,5 +89,6 @@ def curve_figure(curves: dict[str, Curve]) -> Canvas:
     lines = [Line("ideal", BLACK, counts, counts, ":")]
     for (label, curve), marker in zip(curves.items(), cycle("os^Dv*")):
         lines.append(line_through(label, mode_colour(label), curve, f"{marker}-", bars=True, hollow=True))
-    axes = {"xlabel": "workers", "ylabel": "speedup in steps/s, without added delays"}
-    return lines_figure([Panel(lines, xscale="log", xticks=counts, ylim=(0, 1.05 * counts[-1]), **axes)])
+    label = "speedup in steps/s, without added delays"
+    panel = Panel(lines, xlabel="workers", xscale="log", xticks=counts, ylabel=label, ylim=(0, 1.05 * counts[-1]))
+    return lines_figure([panel])

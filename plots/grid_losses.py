@@ -59,7 +59,7 @@ def serial_table(grid: Grid) -> Table:
 
 def _overheads(grid: Grid) -> list[tuple[Point, ByComparison]]:
     """Of the points whose records have them."""
-    found = []
+    found: list[tuple[Point, ByComparison]] = []
     for point in grid.points:
         estimates = {name: grid.study.estimate(name, point.speedup.subject) for name in LOSS_COMPARISONS}
         measured = {name: estimate for name, estimate in estimates.items() if estimate}

@@ -93,7 +93,7 @@ def core_distance(records: RecordSet) -> CoreDistance | None:
     return CoreDistance(seconds, len(probes), apart, sharing)
 
 
-def _placements(records: RecordSet) -> _Placements:
+def placements_of_runs(records: RecordSet) -> _Placements:
     probes = {}
     for cell, runs in records.runs.items():
         for replicate, run in runs.items():
@@ -102,11 +102,12 @@ def _placements(records: RecordSet) -> _Placements:
     return dict(zip(probes, placements(list(probes.values())), strict=True))
 
 
-def _by_placement(records: RecordSet, placed: _Placements, speedup: Measured) -> dict[str, Measured]:
+def by_placement(records: RecordSet, placed: _Placements, speedup: Measured) -> dict[str, Measured]:
     """The speedup from the pairs of timings whose parallel run had each placement."""
     found = {}
     for placement in PLACEMENTS:
-        chosen = [number for number in records.runs[speedup.subject] if placed.get((speedup.subject, number)) == placement]
+        numbered = records.runs[speedup.subject]
+        chosen = [number for number in numbered if placed.get((speedup.subject, number)) == placement]
         runs = {}
         for cell in (speedup.subject, speedup.baseline):
             runs[cell] = {number: run for number, run in records.runs[cell].items() if number in chosen}
@@ -117,10 +118,10 @@ def _by_placement(records: RecordSet, placed: _Placements, speedup: Measured) ->
 
 def placement_table(records: RecordSet) -> Table:
     """The speedups at native cost whose runs met several placements of the cores."""
-    placed = _placements(records)
+    placed = placements_of_runs(records)
     rows = []
     for speedup in native_speedups(records).values():
-        parts = _by_placement(records, placed, speedup) if speedup.n >= _FEWEST_PAIRS_TO_SPLIT else {}
+        parts = by_placement(records, placed, speedup) if speedup.n >= _FEWEST_PAIRS_TO_SPLIT else {}
         if len(parts) > 1:
             for placement, part in parts.items():
                 gain = numbers.number(part, interval=part.n >= FEWEST)

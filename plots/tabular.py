@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from prl.report.records import Record
-from prl.study.kinds import DEVIATION, SECONDS, measures
 from collections.abc import Iterator
 from dataclasses import replace
+
+from prl.measuring.estimates import FEWEST
 from prl.report.estimates.measured import Measured
-from .run import _by_placement as split_by_placement, _placements
 from prl.report.figures.canvas import Canvas
 from prl.report.figures.interval_figure import Dot, dots_figure
-from prl.measuring.estimates import FEWEST
+from prl.report.records import Record
 from prl.report.results import StudyResults
 from prl.statistics import Estimate
+from prl.study.kinds import DEVIATION, SECONDS, measures
 from prl.study.planning.table import Values
+
+from .run import by_placement, placements_of_runs
 
 _PLACEMENTS = {"near": "when the cores shared a cache", "apart": "when the cores shared no cache"}
 
@@ -88,7 +90,7 @@ def _by_placement(study: StudyResults, cell: str) -> dict[str, Measured]:
     speedup = study.estimate("speedup", cell)
     if not speedup or speedup.faults:
         return {}
-    found = split_by_placement(study.records, _placements(study.records), speedup)
+    found = by_placement(study.records, placements_of_runs(study.records), speedup)
     enough = {
         name: replace(ratio, id=f"{speedup.id}@{name}")
         for name, ratio in found.items()

@@ -4,6 +4,7 @@ import copy
 from dataclasses import replace
 
 import pytest
+from prl.suite.plots import grid, grid_curve, grid_losses
 from program import ROOT
 
 from prl.report.estimates.measured import Measured
@@ -11,7 +12,6 @@ from prl.report.pages import markdown_text, page_files, screen_text
 from prl.report.records import load_records
 from prl.report.records.archive import unpacked
 from prl.report.results import Results
-from prl.suite.plots import grid, grid_curve, grid_losses
 
 QUICK_RUN = ROOT / "results/machines/amd-epyc-avx-512-2-cores.tar.xz"
 TASK = "workers.grid_cheetah"
@@ -129,5 +129,7 @@ def test_a_larger_machine_gets_a_scaling_curve_with_its_best_count(records):
     assert (best.mode, best.workers) == ("threads", 4)
     with unpacked(QUICK_RUN) as folder:
         data = {"results": Results(replace(records, folder=folder)), "path": "report.html"}
-        assert {"figures/scaling_curve.svg", "tables/report/scaling_curve.csv"} <= page_files("report", "quick", data).keys()
+        assert {"figures/scaling_curve.svg", "tables/report/scaling_curve.csv"} <= page_files(
+            "report", "quick", data
+        ).keys()
         assert "4 workers" in " ".join(screen_text("screen/quick", data).split())

@@ -6,6 +6,7 @@ import shutil
 from dataclasses import replace
 
 import pytest
+from prl.suite.plots import front, run
 from program import ROOT
 
 from prl.report.pages import markdown_text, screen_text
@@ -13,7 +14,6 @@ from prl.report.records import load_records
 from prl.report.records.archive import unpacked
 from prl.report.results import Results
 from prl.report.writing import opened, write_report
-from prl.suite.plots import front, run
 
 pytestmark = pytest.mark.usefixtures("no_drawing")
 QUICK_RUN = ROOT / "results/machines/intel-xeon-avx-512-2-cores.tar.xz"

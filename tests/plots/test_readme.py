@@ -25,7 +25,8 @@ def test_the_pages_agree_with_the_stored_results(reference):
 
 
 @pytest.mark.parametrize(
-    "text", ["<!-- table: modes -->\nprose\n<!-- table: modes -->\n<!-- end -->", "<!-- table: unknown -->\n<!-- end -->"]
+    "text",
+    ["<!-- table: modes -->\nprose\n<!-- table: modes -->\n<!-- end -->", "<!-- table: unknown -->\n<!-- end -->"],
 )
 def test_a_part_without_an_end_or_a_template_is_refused(text):
     with pytest.raises(ValueError, match="<!-- table: "):
