@@ -102,11 +102,12 @@ class Workload:
         """Curves if some mode ran with several numbers of workers, and otherwise dots."""
         colours = dict(zip(self.groups, cycle(OTHER_COLOURS)))
         modes = self.by_mode()
-        if all(len({cell.workers for _, cell in entries}) == 1 for entries in modes.values()):
-            dots = {}
+        if all(len({cell.workers for _, cell in entries} - {1}) < 2 for entries in modes.values()):
+            dots = defaultdict(list)
             for mode, entries in modes.items():
-                heading = legend_label(f"{mode}, {entries[0][1].workers} workers")
-                dots[heading, ""] = [_dot(machine, cell, colours[machine]) for machine, cell in entries]
+                for machine, cell in entries:
+                    heading = mode if cell.workers == 1 else f"{mode}, {cell.workers} workers"
+                    dots[legend_label(heading), ""].append(_dot(machine, cell, colours[machine]))
             return dots_figure(dots, "speedup", logarithmic=True)
         panels = []
         for mode, entries in modes.items():
@@ -136,7 +137,8 @@ def workloads_of(machines: Iterable[Machine], only: Sequence[str] = ()) -> list[
             key = (name, group.scaling, group.workload)
             if key not in workloads:
                 namesakes = sum(other == name for other, _, _ in workloads)
-                title = f"{group.title} ({group.workload})" if group.workload else group.title
+                is_told = group.workload.rpartition(" ")[2] in group.title
+                title = group.title if is_told else f"{group.title} ({group.workload})"
                 workloads[key] = Workload(f"{name}.{namesakes + 1}" if namesakes else name, title)
             workloads[key].groups[machine] = group
     return list(workloads.values())
@@ -199,7 +201,7 @@ def _page_data(machines: Sequence[Machine], only: Sequence[str]) -> dict[str, An
     if not shared and len(headlines) < 2:
         timed = "; ".join(f"{next(iter(work.groups)).name} has {work.id}, {work.title}" for work in workloads)
         reason = "no two folders timed the same group of a study with the same algorithm and environment"
-        raise ValueError(f"{reason}: {timed or 'they have no speedups'}")
+        raise ValueError(f"{reason}: {timed or 'none has speedups in steps/s'}")
     return {
         "machines": machines,
         "machines_table": _machines_table(machines),

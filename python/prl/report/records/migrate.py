@@ -45,7 +45,6 @@ _MOVED_CELLS = {
 }
 # The other functions of plots.studies.STUDY and plots.verdicts are in plots.STUDY and plots.common, or are gone.
 _MOVED_FUNCTIONS = {
-    "plots.studies.reinforce.claims:spread": "plots.reinforce.runs:spread",
     "plots.studies.architectures:step_bytes_of_all_workers": "step_bytes_of_all_workers",
     "plots.studies.simulated_scaling.exchanges:encoded_over_plain": "plots.hosts:encoded_over_plain",
     "plots.studies.whole_training.quantities:wall_seconds_to_target": "plots.learning_at_scale:wall_seconds_to_target",
