@@ -151,10 +151,6 @@ class StrictCheck:
         return not (self.differing or self.changed or self.failed or self.other_results or has_other_digests)
 
 
-def _yes_or_no(is_true: bool) -> str:
-    return "yes" if is_true else "no"
-
-
 def _median_half_width(speedups: Iterable[Measured]) -> numbers.Number:
     widths = [width for width in map(half_width, speedups) if not math.isnan(width)]
     return numbers.percent(median(widths) if widths else None)
@@ -187,19 +183,27 @@ class Difference:
         return 2 if not self.figures or (self.strict and self.strict.is_empty) else 0
 
     @cached_property
-    def figures_table(self) -> Table:
+    def differing(self) -> list[FigurePair]:
+        return _differing(self.figures)
+
+    def figures_table(self, of_learning: bool) -> Table:
+        """The differing figures that depend only on the seeds, or those that depend on the machine too."""
+        baselines = Counter((a.comparison, a.subject) for a, _ in self.figures)
         rows = []
-        for a, b in _differing(self.figures):
-            shown = [numbers.number(figure, interval=False) for figure in (a, b)]
-            comparison, _, configurations = a.id.partition(":")
-            rows.append(Row([comparison, configurations.replace("/", " / "), *shown, _yes_or_no(a.depends_on != "seed")]))
-        return Table("figures", ["comparison", "configurations", "A", "B", "depends on the machine"], rows)
+        for a, b in self.differing:
+            comparison, _, configuration = a.id.partition(":")
+            if a.baseline and baselines[a.comparison, a.subject] == 1:
+                configuration = configuration.partition("/")[0]
+            if (a.depends_on == "seed") == of_learning:
+                rows.append(Row([comparison, configuration, *(numbers.number(side, interval=False) for side in (a, b))]))
+        return Table("figures", ["comparison", "configuration", "A", "B"], rows)
 
     @property
     def verdicts_table(self) -> Table:
         rows = []
         for a, b in _changed(self.claims):
-            rows.append(Row([a["id"], str(a["verdict"]), str(b["verdict"]), _yes_or_no(a["depends_on_machine"])]))
+            depends_on_machine = "yes" if a["depends_on_machine"] else "no"
+            rows.append(Row([a["id"], str(a["verdict"]), str(b["verdict"]), depends_on_machine]))
         return Table("verdicts", ["claim", "A", "B", "depends on the machine"], rows)
 
     @property

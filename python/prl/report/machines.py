@@ -107,7 +107,8 @@ class Workload:
             for mode, entries in modes.items():
                 for machine, cell in entries:
                     heading = mode if cell.workers == 1 else f"{mode}, {cell.workers} workers"
-                    dots[legend_label(heading), ""].append(_dot(machine, cell, colours[machine]))
+                    dot = Dot(legend_label(machine.name), cell.estimates["speedup"], colours[machine])
+                    dots[legend_label(heading), "oversubscribed" if cell.oversubscribed else ""].append(dot)
             return dots_figure(dots, "speedup", logarithmic=True)
         panels = []
         for mode, entries in modes.items():
@@ -120,11 +121,6 @@ class Workload:
             workers = sorted({cell.workers for _, cell in entries})
             panels.append(Panel(lines, title=title, xscale="log", xticks=workers, xlabel="workers", ylabel="speedup"))
         return lines_figure(panels, rows=math.ceil(len(panels) / _MOST_PANELS_ACROSS))
-
-
-def _dot(machine: Machine, cell: Cell, colour: str) -> Dot:
-    label = f"{machine.name}, oversubscribed" if cell.oversubscribed else machine.name
-    return Dot(legend_label(label), cell.estimates["speedup"], colour)
 
 
 def workloads_of(machines: Iterable[Machine], only: Sequence[str] = ()) -> list[Workload]:

@@ -18,9 +18,9 @@ from prl.study.planning.study import Study, stored_study
 def _planned_comparisons(plan: Plan, study: str) -> Iterator[Declaration]:
     for stored in plan.get("comparisons", ()):
         if stored.get("study") == study:
-            entry = dict(stored, prefix="", id=str(stored.get("id", "")).removeprefix(f"{study}."))
-            del entry["study"]
-            yield from declarations_of(study, entry)
+            entry = {key: value for key, value in stored.items() if key != "study" and value != ""}
+            name = str(stored.get("id", "")).removeprefix(f"{study}.")
+            yield from declarations_of(study, entry | {"id": name, "prefix": ""})
 
 
 def _configuration(planned: dict[str, Any]) -> Configuration:
@@ -58,7 +58,12 @@ def _study(plan: Plan, name: str) -> Study:
         raise ValueError(f"plan.json: {name!r} cannot be a study's name, since files are named after it")
     if entry.get("retired"):
         return _retired_study(plan, name)
-    study = stored_study(name, entry.get("source", ""), outside=not entry.get("built_in"))
+    source = entry.get("source", "")
+    try:
+        data = study_data(source)
+    except ValueError as error:
+        raise ValueError(f"plan.json: the stored file of the study {name} is not a study in TOML: {error}") from error
+    study = replace(stored_study(name, data, outside=not entry.get("built_in")), source=source)
     if entry.get("built_in"):
         return study
     comparisons = _comparisons(plan, name, study.comparisons)

@@ -39,12 +39,10 @@ def with_stale_calibrations(plan: Plan) -> Plan:
     """The pages describe each calibration beside the serial run with blocking steps, so it must be that run's."""
     if not plan.get("stale"):
         return plan
-    learning = [cell for cell in plan["cells"] if cell.startswith("reinforce.learning")]
     return {
         **plan,
         "calibration": origin_of(plan, ["wait.serial"])["calibration"],
         "reinforce": origin_of(plan, ["reinforce.wait-serial"])["reinforce"],
-        "profile": {**plan["profile"], "reinforce": origin_of(plan, learning)["profile"].get("reinforce", {})},
     }
 
 

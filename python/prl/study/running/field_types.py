@@ -112,7 +112,7 @@ _CALIBRATION = _fields(
 _ORIGIN = _fields(
     build=_BUILD,
     machine=_MACHINE,
-    profile=_fields("launches learning_steps seed_offset", "name"),
+    profile=_fields("seed_offset budget_factor calibration_rounds", "name"),
     calibration=_CALIBRATION,
     reinforce=_fields("epochs steps seconds_without_cost step_cost_seconds target_seconds", "record"),
 )

@@ -49,7 +49,7 @@ def _add_expected_digests(document: dict[str, Any], task: Task, stages: list[Sta
 
 def plan_of(task: Task, stages: list[Stage], execution: Execution, costs: Costs) -> dict[str, Any]:
     document = plan_document(task.profile, task.build, stages, execution.failures)
-    document["optimum"] = "" if task.outside else task.optimum_record().name
+    document["optimum"] = task.optimum_name
     document["reinforce"] = costs.reinforce
     document["calibration"] = read_json(task.records / calibration.FILE_NAME, "calibration") if task.calibrates else {}
     document["schema_version"] = PLAN_VERSION
