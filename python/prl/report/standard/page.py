@@ -81,7 +81,8 @@ class StandardPage:
         # The smoke runs of the built-in studies are too short to show anything, and that profile must stay quick.
         self.has_figures = not (is_built_in(study) and study.records.profile["name"] == "smoke")
         page = study.file.page
-        self.is_folded = bool(page and (page.findings or page.template))
+        # A page that answers its question with its own results gets the standard ones collapsed.
+        self.is_folded = bool(page and (page.template or (page.findings and page.shows)))
 
     @property
     def presets(self) -> list[str]:

@@ -93,15 +93,7 @@ def failed_checks(estimates: Iterable[Measured]) -> Table:
     return Table("failed_checks", ("estimate", "value", "fault"), rows, "Estimates that fail a check")
 
 
-def unnamed_items(study: StudyResults) -> list[str]:
-    """The ids of the declared tables and figures that the study's [page] does not name."""
-    page = study.file.page
-    named = {*page.shows, *(name for fold in page.folds for name in fold.shows)} if page else set()
-    return [name for name in study.item_ids if name not in named]
-
-
-def unnamed_tables(study: StudyResults) -> list[Table]:
-    """The tables that a [page] does not name. They still get their CSV files."""
-    figures = {figure.id for figure in study.file.figures}
-    items = (study.item(name) for name in unnamed_items(study) if name not in figures)
+def declared_tables(study: StudyResults) -> list[Table]:
+    """All tables of the study's file. Each gets its CSV file, even if the [page] does not show it."""
+    items = map(study.item, study.item_ids)
     return [item for item in items if isinstance(item, Table)]
