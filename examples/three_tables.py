@@ -7,7 +7,8 @@ Keep the machine otherwise idle while it trains. To read the stored reference ru
 
     tar -C FOLDER -xf results/reference/default/records/ppo.tar.xz
 
-The script needs only Python's own library. Every figure is a median, and the report has the intervals.
+The script needs only Python's own library. As in the report, returns are interquartile means and all other figures are
+medians. The report has the intervals.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from statistics import median
+from statistics import mean, median
 from typing import Any
 
 Record = dict[str, Any]
@@ -40,8 +41,8 @@ REPORTED_SPEEDUPS = {
     "wait.mpi-8": ("distributed PPO", "mpi", 8, 5.5),
 }
 REPORTED_CONVERGENCE = {
-    "learning.document-n1": ("single-process PPO", 1, 31_500, -126.7),
-    "learning.document-n4": ("parallel PPO", 4, 24_200, -119.8),
+    "learning.uniform-n1": ("single-process PPO", 1, 31_500, -126.7),
+    "learning.uniform-n4": ("parallel PPO", 4, 24_200, -119.8),
 }
 REPORTED_MILLISECONDS = {"weights": 58.3, "trajectories": 132.7}
 
@@ -87,6 +88,7 @@ def measure_convergence(prl: Path, folder: Path, seeds: int) -> None:
     # A parallel run ends with the weights of a serial run with as many environments, so serial runs stand for both.
     print(f"training {seeds} seeds with one environment and with four", file=sys.stderr)
     learning = f"--rounds 30 --steps-per-round {ROUND_STEPS} --evaluate-every 1 --evaluation-episodes 32"
+    learning += " --uniform-initialisation true"  # PyTorch's default, since the document shows no initialisation
     trainings = []
     for seed in range(1, seeds + 1):
         for name, (_, workers, _, _) in REPORTED_CONVERGENCE.items():
@@ -114,8 +116,15 @@ def steps_to_target(record: Record) -> float:
     return math.inf
 
 
+def final_return(records: list[Record]) -> float:
+    """The mean of the middle half of the final returns."""
+    returns = sorted(record["final_evaluation"]["mean"] for record in records)
+    outside = len(returns) // 4
+    return float(mean(returns[outside : len(returns) - outside]))
+
+
 def milliseconds(record: Record, purpose: str) -> float:
-    """The time until the last receiver has a round's data. Earlier releases have only the time of the transfer."""
+    """The time until the last receiver has a round's data. Ranks on several hosts have only the time of the transfer."""
     counts = record["communication"][purpose]
     transfer_seconds = counts["transfer_seconds"] / record["counts"]["rounds"]
     return 1000 * float(counts.get("mean_delivery_seconds", transfer_seconds))
@@ -143,10 +152,8 @@ def print_convergence(folder: Path) -> None:
         steps = [steps_to_target(record) for record in records]
         typical_steps = f"{median(steps):,.0f}" if math.isfinite(median(steps)) else "missed"
         successes = f"{sum(map(math.isfinite, steps))} of {len(steps)}"
-        final_return = median(record["final_evaluation"]["mean"] for record in records)
-        print_row(
-            label, workers, f"{reported_steps:,}", typical_steps, successes, reported_return, f"{final_return:.1f}"
-        )
+        returned = f"{final_return(records):.0f}"
+        print_row(label, workers, f"{reported_steps:,}", typical_steps, successes, reported_return, returned)
 
 
 def print_communication(folder: Path) -> None:

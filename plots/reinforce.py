@@ -25,7 +25,7 @@ from numpy.typing import NDArray
 from prl.report.estimates.measured import Measured
 from prl.report.figures.canvas import Canvas
 from prl.report.figures.curves import Line, Panel, line_through, lines_figure
-from prl.report.figures.drawing import BLACK, GREY, OTHER_COLOURS, PALETTE
+from prl.report.figures.drawing import BLACK, GREY, PALETTE
 from prl.report.numbers import fixed, number, whole
 from prl.report.records import Record
 from prl.report.results import StudyResults
@@ -136,14 +136,14 @@ def reported_table(study: StudyResults) -> Table:
     ours = [("serial", "learning-capped-n1"), ("processes-4", "learning-capped-n4")]
     rows = []
     for reported, (mode, capped) in zip(load_documents().rows("D0.reinforce"), ours, strict=True):
-        cells: list[Cell] = [reported["configuration"], steps, reported["mean_return_after_200_epochs"]]
+        cells: list[Cell] = [reported["configuration"], reported["mean_return_after_200_epochs"]]
         returns = [study.estimate("last_return", cell) for cell in (capped, "learning-n16")]
         seconds = study.estimate("training_seconds", f"{regime}-{mode}")
-        cells += [*map(whole, returns), reported["minutes"], number(seconds, scale=1 / 60, interval=False)]
+        cells += [*map(whole, returns), steps, reported["minutes"], number(seconds, scale=1 / 60, interval=False)]
         cells += [fixed(reported["speedup"], 2), study.estimate("speedup", f"{regime}-{mode}")]
         rows.append(Row(cells) if seconds or any(returns) else Row(cells[:1], not_run=study.why_missing(capped)))
-    columns = ["configuration", "steps", "return, reported", "return, prl (limit 200)", "return, prl (limit 500)"]
-    columns += ["minutes, reported", "minutes, prl", "speedup, reported", "speedup, prl"]
+    columns = ["configuration", "return, reported", "return, prl (limit 200)", "return, prl (limit 500)"]
+    columns += ["timed steps", "minutes, reported", "minutes, prl", "speedup, reported", "speedup, prl"]
     return Table("", columns, rows).without_empty_columns()
 
 
@@ -179,12 +179,12 @@ def derived(study: StudyResults) -> Iterator[Measured]:
 
 def learning_figure(study: StudyResults, labels: Mapping[str, str]) -> Canvas | None:
     lines = []
-    for (cell, label), colour in zip(labels.items(), cycle(OTHER_COLOURS)):
+    for (cell, label), colour, form in zip(labels.items(), cycle(PALETTE), cycle(["-", "--"])):
         if study.runs(cell):
             returns = np.array([training_returns(run) for run in study.runs(cell)])
             shown = np.unique(np.linspace(1, returns.shape[1], _CURVE_POINTS, dtype=int))
             curve = {epoch: bootstrap([returns[:, epoch - 1]], mean) for epoch in shown}
-            lines.append(line_through(f"{label} ({len(returns)} seeds)", colour, curve, "-"))
+            lines.append(line_through(f"{label} ({len(returns)} seeds)", colour, curve, form))
     if not lines:
         return None
     reported = [row["mean_return_after_200_epochs"] for row in load_documents().rows("D0.reinforce")]

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import cycle
 
 import numpy as np
-from matplotlib.axes import Axes
 
 from prl.report.figures.canvas import Canvas
 from prl.report.figures.curves import Line, Panel, line_through, lines_figure
-from prl.report.figures.drawing import BLACK, GREY, MODE_COLOURS, OTHER_COLOURS
+from prl.report.figures.drawing import BLACK, GREY, MODE_COLOURS, SALMON, SLATE
 from prl.report.figures.stacked_bars import Bars, bars_figure
 from prl.report.learning import learning_curve
 from prl.report.results import StudyResults
@@ -42,10 +40,6 @@ def _lines(study: StudyResults, regime: str, comparison: str, scale: float) -> I
             yield line_through(label, colour, points, form, bars=True, hollow=True)
 
 
-def _mark_workers(axes: Axes) -> None:
-    axes.set_xticks(_WORKERS, map(str, _WORKERS))
-
-
 def _by_workers(study: StudyResults, comparison: str, scale: float, given: list[Line], axis: str) -> Canvas | None:
     """A panel for each kind of steps with which several numbers of workers had enough cores."""
     panels = []
@@ -59,7 +53,9 @@ def _by_workers(study: StudyResults, comparison: str, scale: float, given: list[
         return None
     canvas = lines_figure(panels)
     for axes in canvas.panels:
-        _mark_workers(axes)
+        axes.set_xticks(_WORKERS, map(str, _WORKERS))
+        for line in axes.lines:
+            line.set_markerfacecolor("none")
     return canvas
 
 
@@ -80,7 +76,7 @@ def learning_figure(study: StudyResults) -> Canvas | None:
     panels = []
     for initialisation in study.parameters["initialisations"]:
         lines = []
-        for (count, label), colour in zip({1: "1 environment", 4: "4 environments"}.items(), cycle(OTHER_COLOURS[::3])):
+        for count, label, colour in ((1, "1 environment", SLATE), (4, "4 environments", SALMON)):
             if runs := study.runs(f"{initialisation['cells']}-n{count}"):
                 lines.append(line_through(label, colour, learning_curve(runs, "steps", _CURVE_POINTS), "-"))
         if lines:
@@ -97,8 +93,7 @@ def phases_figure(study: StudyResults) -> Canvas | None:
         parts: dict[str, list[float]] = {}
         for row in (row for row in rows if row["steps"] == steps and has_cores(study, row["cell"])):
             labels.append(row["mode"] if row["workers"] == 1 else f"{row['workers']} {row['mode']}")
-            runs = study.runs(row["cell"])
-            phases = [phase_seconds(run) for run in runs]
+            phases = [phase_seconds(run) for run in study.runs(row["cell"])]
             for phase in phases[0]:
                 parts.setdefault(phase, []).append(1e6 * float(np.mean([of_run[phase] for of_run in phases])))
         if labels:

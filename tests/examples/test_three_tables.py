@@ -6,13 +6,8 @@ import sys
 from statistics import median
 
 import pytest
-from experiments.freeze import REFERENCE
-from plots.ppo.deliveries import has_deliveries
 from program import PRL, ROOT
 
-from plots.ppo.timing import Timing
-from prl.report.estimates.estimates import Estimates
-from prl.report.records import load_records
 from prl.report.records.archive import unpacked
 from prl.study.documents import load_documents
 
@@ -22,19 +17,19 @@ script = importlib.util.module_from_spec(specification)
 specification.loader.exec_module(script)
 
 
-def test_it_gives_the_figures_of_the_reference_report():
-    records = load_records(REFERENCE / "records")
-    report = Estimates(records)
-    with unpacked(REFERENCE / "records", "ppo.tar.xz") as folder:
+def test_it_gives_the_figures_of_the_reference_report(reference):
+    study = reference.studies["ppo"]
+    with unpacked(ROOT / "results/reference/default/records", "ppo.tar.xz") as folder:
         for name in script.REPORTED_SPEEDUPS:
-            assert script.speedup(folder, name) == pytest.approx(report.of("ppo.speedup", name, "wait.serial").value)
-        for name in script.REPORTED_CONVERGENCE:
-            steps = median(map(script.steps_to_target, script.read(folder, name)))
-            assert steps == report.of("ppo.steps_to_target", name, target=-200).value
-        clock = "_delivery" if has_deliveries(Timing(records, "wait"), 8) else ""
+            assert script.speedup(folder, name) == pytest.approx(study.estimate("speedup", name).value)
+        convergence = study.item("convergence")
+        for row, name in enumerate(script.REPORTED_CONVERGENCE):
+            records = script.read(folder, name)
+            assert median(map(script.steps_to_target, records)) == convergence.column("steps, prl")[row].value
+            assert script.final_return(records) == pytest.approx(convergence.column("final return, prl")[row].value)
         for purpose in script.REPORTED_MILLISECONDS:
             own = median(script.milliseconds(record, purpose) for record in script.read(folder, "wait.mpi-8"))
-            assert own == pytest.approx(1000 * report.of(f"ppo.{purpose}{clock}_seconds", "wait.mpi-8").value)
+            assert own == pytest.approx(1000 * study.estimate(f"{purpose}_delivery_seconds", "wait.mpi-8").value)
 
 
 def test_its_reported_figures_are_the_documents():
@@ -63,7 +58,7 @@ def test_it_trains_and_prints_all_three_tables(tmp_path, monkeypatch, capsys):
     for record in tmp_path.glob("three-tables-*/learning.*"):
         record.unlink()
     ended = subprocess.run([sys.executable, SCRIPT, "--read", record.parent], capture_output=True, text=True)
-    assert ended.returncode == 1 and "learning.document-n1" in ended.stderr
+    assert ended.returncode == 1 and "learning.uniform-n1" in ended.stderr
     assert "5.5" in ended.stdout and "132.7" in ended.stdout
 
 
