@@ -124,7 +124,7 @@ def final_return(records: list[Record]) -> float:
 
 
 def milliseconds(record: Record, purpose: str) -> float:
-    """The time until the last receiver has a round's data. Ranks on several hosts have only the time of the transfer."""
+    """The time until the last receiver has a round's data, or that of the transfer if a record has no other."""
     counts = record["communication"][purpose]
     transfer_seconds = counts["transfer_seconds"] / record["counts"]["rounds"]
     return 1000 * float(counts.get("mean_delivery_seconds", transfer_seconds))

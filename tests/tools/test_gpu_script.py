@@ -36,7 +36,7 @@ def program_of(checkout, rows, ending="", device="Scripted GPU", name="gpu_kerne
 
 @pytest.fixture
 def checkout(tmp_path):
-    for name in ("experiments", "tools"):
+    for name in ("experiments", "python", "tools"):
         (tmp_path / name).symlink_to(ROOT / name)
     fake_nvcc(tmp_path / "bin/nvcc")
     fake_nvidia_smi(tmp_path, ["7.5"])
