@@ -2,22 +2,22 @@
 
 from __future__ import annotations
 
-import re
 from contextlib import ExitStack, suppress
 
 from prl.report import numbers
+from prl.report.machines import headline_of, headline_table
+from prl.report.records import describe_machine
 from prl.report.results import Results
 from prl.report.standard.whole_runs import Training, WholeRun, trainings_of
-from prl.report.tables import Cell, Row, Table
+from prl.report.tables import Row, Table
 from prl.report.writing import opened
 from prl.study.machine.software import NO_GPU
-from prl.study.planning.quick import HEADLINE_GROUP, STOPWATCH_STUDY
+from prl.study.planning.quick import STOPWATCH_STUDY
 from prl.study.running.digest_check import learns_on_gpu
-from prl.study.running.freshness import RecordError
 from prl.suite import SUITE
 
 STORED_MACHINES = SUITE / "results" / "machines"
-_HASH_LETTERS = 8
+_THIS_RUN = "this run"
 _SIGNS = {"collect": "#", "learn": "=", "evaluate": ".", "other": "-"}
 _BAR_LETTERS = 42
 
@@ -49,52 +49,20 @@ def bars_table(training: Training) -> Table:
     return Table("bars", ["mode", legend, "seconds", "speedup", "limit"], rows)
 
 
-def headline_of(results: Results) -> Training | None:
-    """None unless its serial run was timed."""
-    trainings = (training for training in timed_trainings(results) if training.group.name == HEADLINE_GROUP)
-    return next((training for training in trainings if training.ranked), None)
-
-
-def _cpu_name(training: Training) -> str:
-    """With the instruction set, since virtual machines give several generations of a CPU the same name."""
-    plan = training.group.records.plan
-    cpu = re.sub(r"\((R|TM)\)| Processor\b", "", plan["machine"]["cpu"])
-    return ", ".join(filter(None, [cpu, plan["build"].get("instruction_set")]))
-
-
-def _machine_row(training: Training, is_this_run: bool) -> Row:
-    serial = training.baseline
-    serial_seconds = serial.estimates["run_seconds"].value
-    best = training.ranked[0]
-    cells: list[Cell] = [
-        "this run" if is_this_run else _cpu_name(training),
-        training.group.records.usable_cores,
-        numbers.fixed(serial_seconds, 1),
-        numbers.fixed(best.seconds, 1),
-        numbers.fixed(serial_seconds / best.seconds, 2),
-        best.cell.label,
-        serial.record.get("parameters_digest", "")[:_HASH_LETTERS],
-        serial.record["provenance"].get("commit", "")[:_HASH_LETTERS],
-    ]
-    return Row(cells, strong=is_this_run)
-
-
 def machines_table(results: Results) -> Table | None:
-    """The headline of this run and of the stored quick runs, beginning with the fastest."""
+    """The headline of this run beside those of the stored quick runs, or None if either is missing."""
     ours = headline_of(results)
     if ours is None:
         return None
-    headlines = [ours]
+    headlines = [(_THIS_RUN, ours)]
     with ExitStack() as archives:
         for path in sorted(STORED_MACHINES.glob("*.tar.xz")):
-            with suppress(RecordError):
-                theirs = headline_of(archives.enter_context(opened(path)))
+            with suppress(ValueError):
+                stored = archives.enter_context(opened(path))
+                theirs = headline_of(stored)
                 if theirs and theirs.baseline.record["started_at"] != ours.baseline.record["started_at"]:
-                    headlines.append(theirs)
-        headlines.sort(key=lambda training: training.ranked[0].seconds)
-        rows = [_machine_row(training, training is ours) for training in headlines]
-    columns = ["machine", "cores", "serial seconds", "best seconds", "speedup", "best mode", "digest", "commit"]
-    return Table("machines", columns, rows) if len(rows) > 1 else None
+                    headlines.append((describe_machine(stored.plan), theirs))
+        return headline_table(headlines, strong=_THIS_RUN) if len(headlines) > 1 else None
 
 
 def left_out(results: Results) -> dict[str, list[str]]:

@@ -84,7 +84,7 @@ def test_a_run_is_ranked_among_other_machines_but_not_against_itself_or_a_damage
     (tmp_path / "torn.tar.xz").write_bytes(QUICK_RUN.read_bytes()[:1000])
     monkeypatch.setattr(front, "STORED_MACHINES", tmp_path)
     table = front.machines_table(scripted(records, serial=(3, 2, 1), auto=(2, 1, 1)))
-    assert table.column("machine") == ["this run", "AMD EPYC, AVX-512"]
+    assert table.column("run") == ["this run", "AMD EPYC, AVX-512, 2 cores"]
     assert table.column("speedup")[0].value == pytest.approx(1.5)
 
 
