@@ -59,13 +59,13 @@ def _study(plan: Plan, name: str) -> Study:
     if entry.get("retired"):
         return _retired_study(plan, name)
     source = entry.get("source", "")
+    if entry.get("built_in"):
+        return stored_study(name, source, outside=False)
     try:
         data = study_data(source)
     except ValueError as error:
         raise ValueError(f"plan.json: the stored file of the study {name} is not a study in TOML: {error}") from error
-    study = replace(stored_study(name, data, outside=not entry.get("built_in")), source=source)
-    if entry.get("built_in"):
-        return study
+    study = replace(stored_study(name, data, outside=True), source=source)
     comparisons = _comparisons(plan, name, study.comparisons)
     return replace(study, comparisons=comparisons, left_out=tuple(entry.get("left_out", ())))
 
