@@ -9,7 +9,6 @@ from prl.records import REPEATED_COUNTS, is_unseeded, return_key
 from prl.report.estimates.checks import OUT_OF_TURN
 from prl.report.estimates.target_window import is_hidden_by_rounding
 from prl.report.standard.groups import Cell, Group
-from prl.report.standard.provenance import is_built_in
 from prl.study import run_traits
 
 _LEAST_SHARE_OF_STEPS = 0.7  # two workers that overwrite each other leave half
@@ -22,7 +21,7 @@ def _true(applies: Mapping[str, object]) -> list[str]:
 
 def _checks_design(group: Group) -> bool:
     """A built-in study explains its own design, and a stopwatch times more than the steady speed."""
-    return not (is_built_in(group.study) or group.has_stopwatch)
+    return not (group.study.is_built_in or group.has_stopwatch)
 
 
 def of_time(group: Group, cell: Cell) -> list[str]:
@@ -97,7 +96,7 @@ def _of_command(group: Group, cell: Cell) -> dict[str, object]:
         "stopped": cell.in_any_run("stopped"),
         "rounded returns": cell.target is not None and any(is_hidden_by_rounding(run, cell.target) for run in runs),
         "no seed": "last_return" in cell.estimates and is_unseeded(cell.record),
-        "unknown work": not is_built_in(group.study) and len(group.measured) > 1,
+        "unknown work": not group.study.is_built_in and len(group.measured) > 1,
     }
 
 

@@ -38,13 +38,19 @@ class Cell:
     is_command: bool = False
 
     @property
+    def is_parallel(self) -> bool:
+        """Whether it has a number of workers, which may be 1."""
+        if self.is_command:
+            return self.workers > 1 or "workers" in self.settings
+        return self.workers > 1 or self.configuration.get("collect", "serial") != "serial"
+
+    @property
     def title(self) -> str:
         """The label with the number of workers."""
         if self.workers > 1:
             hosts = f" on {self.hosts} hosts" if self.hosts > 1 else ""
             return f"{self.label} ({self.workers} workers{hosts})"
-        is_parallel = "workers" in self.settings if self.is_command else any(row.label == self.label for row in MODES)
-        return f"{self.label} (1 worker)" if is_parallel else self.label
+        return f"{self.label} (1 worker)" if self.is_parallel else self.label
 
     @property
     def record(self) -> Record:
@@ -168,17 +174,17 @@ class Group:
 
 def _cell(records: RecordSet, name: str, estimates: dict[str, Measured], target: float | None) -> Cell:
     planned = records.plan["cells"][name]
-    options = dict(planned.get("options", {}))
+    options = dict(planned["options"])
     runs = records.runs.get(name, {})
     record = next(iter(runs.values()), {})
-    if planned.get("record_kind") == COMMAND:
+    if planned["record_kind"] == COMMAND:
         return Cell(name, "", planned["workers"], 1, options, runs, estimates, target, is_command=True)
     # The record has the values to which aliases and defaults were resolved.
     actual = options | planned | record.get("configuration", {})
     label = "auto" if options.get("workers") == "auto" else mode_label(actual)
-    implied = _NAMED_BY_MODE | SIZE_OPTIONS if planned.get("scaling") == "weak" else _NAMED_BY_MODE
+    implied = _NAMED_BY_MODE | SIZE_OPTIONS if planned["scaling"] == "weak" else _NAMED_BY_MODE
     settings = {key: value for key, value in options.items() if key not in implied}
-    hosts = hosts_of(record) if record else planned.get("hosts", 1)
+    hosts = hosts_of(record) if record else planned["hosts"]
     return Cell(name, label, actual["workers"], hosts, settings, runs, estimates, target)
 
 
@@ -192,7 +198,7 @@ def _told_apart(cells: list[Cell], prefix: str) -> list[Cell]:
     for cell in cells:
         # Without the worker count, a sweep's configurations have one label, and so one curve.
         name = cell.name.removeprefix(prefix)
-        if cell.workers > 1 or "workers" in cell.settings or name.removesuffix("-1") in listed:
+        if cell.is_parallel:
             name = name.removesuffix(f"-{cell.workers}")
         is_plain = repr(cell.settings) == usual or only_names_mode(name, cell.label)
         if has_commands:
@@ -237,7 +243,6 @@ def groups_of(study: StudyResults) -> list[Group]:
         known.update((cell.name, cell) for cell in cells)
         first = planned[cells[0].name]
         own = tuple(entry for entry in declared if entry.rows(cell.name for cell in cells))
-        scaling = first.get("scaling", "strong")
         title = first.get("title") or name
-        groups.append(Group(study, name, title, scaling, first.get("timed", False), tuple(cells), known, own))
+        groups.append(Group(study, name, title, first["scaling"], first.get("timed", False), tuple(cells), known, own))
     return groups

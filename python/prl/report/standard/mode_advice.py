@@ -11,7 +11,6 @@ from prl.report.estimates.measured import Measured
 from prl.report.estimates.to_target import Ranking, ranking_of
 from prl.report.standard.commands import options_of_run, train_command
 from prl.report.standard.groups import Cell, Group
-from prl.report.standard.provenance import is_built_in
 from prl.report.standard.races import races_of
 from prl.study.planning.placeholders import PLACEHOLDER
 from prl.study.problem.modes import MOSTLY
@@ -121,7 +120,7 @@ def _overruled(groups: Sequence[Group], fastest: Cell) -> tuple[Group, Cell] | N
 
 def mode_advice(group: Group, groups: Sequence[Group]) -> ModeAdvice | None:
     """None unless the group is a user's strong scaling that can be ranked. `groups` are all of the study's."""
-    if is_built_in(group.study) or group.commands or group.scaling != "strong" or len(group.baselines) != 1:
+    if group.study.is_built_in or group.commands or group.scaling != "strong" or len(group.baselines) != 1:
         return None
     (baseline,) = group.baselines
     speedups = [cell.estimates["speedup"] for cell in group.having("speedup")]

@@ -18,7 +18,6 @@ from prl.report.standard import caveats
 from prl.report.standard.command_advice import command_advice
 from prl.report.standard.groups import Cell, Group, groups_of, is_standard
 from prl.report.standard.mode_advice import mode_advice, study_options
-from prl.report.standard.provenance import is_built_in
 from prl.report.standard.races import unbeaten_names
 from prl.report.standard.whole_runs import Training
 from prl.report.tables import Row, Table
@@ -79,7 +78,7 @@ class StandardPage:
         self.caveats = caveats.of_groups(self.groups)
         self.is_of_problem = is_of_a_problem(study.file.source)
         # The smoke runs of the built-in studies are too short to show anything, and that profile must stay quick.
-        self.has_figures = not (is_built_in(study) and study.records.profile["name"] == "smoke")
+        self.has_figures = not (study.is_built_in and study.records.profile["name"] == "smoke")
         page = study.file.page
         # A page that answers its question with its own results gets the standard ones collapsed.
         self.is_folded = bool(page and (page.template or (page.findings and page.shows)))
@@ -101,7 +100,7 @@ class StandardPage:
         """The configurations without runs, by group and reason. A table of whole runs names its own."""
         cells = defaultdict(list)
         for group in self.planned:
-            if group not in self.trainings and (group.measured or not is_built_in(self.study)):
+            if group not in self.trainings and (group.measured or not self.study.is_built_in):
                 for cell in (cell for cell in group.cells if not cell.runs):
                     reason = textwrap.shorten(self.study.why_missing(cell.name).rstrip("."), _REASON_LETTERS)
                     cells[group, reason].append(cell)
@@ -124,7 +123,7 @@ class StandardPage:
     @property
     def warnings_table(self) -> Table:
         """What the runs of a user's study warned of."""
-        cells = [] if is_built_in(self.study) else self.study.cells
+        cells = [] if self.study.is_built_in else self.study.cells
         warnings = run_traits.distinct_warnings({cell: self.study.records.runs.get(cell, {}) for cell in cells})
         rows = [Row([warning, ", ".join(map(self._short, names))]) for warning, names in warnings.items()]
         return Table("warnings", ("warning", "configurations"), rows, folder=self.study.name)

@@ -14,10 +14,6 @@ from prl.report.results import StudyResults
 from prl.report.tables import Code, Row, Table
 
 
-def is_built_in(study: StudyResults) -> bool:
-    return bool(study.records.plan["studies"].get(study.name, {}).get("built_in"))
-
-
 def _planned_runs(study: StudyResults) -> list[Record]:
     cells = set(study.cells)
     return [run for run in study.records.plan["runs"] if run["cell"] in cells]
@@ -25,9 +21,8 @@ def _planned_runs(study: StudyResults) -> list[Record]:
 
 def command_of(study: StudyResults, run: Record) -> str:
     """The command of a run of the plan. A user's study may come from an installed package, which has no `build/`."""
-    record = study.records.runs.get(run["cell"], {}).get(run["replicate"])
-    command = str(run.get("command") or (record or {}).get("command", "# not recorded"))
-    return command if is_built_in(study) else re.sub(r"(?<!\S)build/prl(?!\S)", "prl", command)
+    command = str(run["command"])
+    return command if study.is_built_in else re.sub(r"(?<!\S)build/prl(?!\S)", "prl", command)
 
 
 def commands_table(study: StudyResults) -> Table:
