@@ -9,6 +9,8 @@ import gymnasium
 import numpy as np
 import pytest
 import synthetic
+from prl.study.planning.task import Costs
+from small_task import task_of
 from program import PRL, ROOT
 
 from prl.modes import TABULAR
@@ -17,12 +19,12 @@ from prl.study import reproduce
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build, describe_build
 from prl.study.planning.profile import load_profile
-from prl.study.planning.study import EARLIER_FOLDER, load_studies, studies_of_plan, study_named
+from prl.study.planning.study import study_named
 from prl.study.quantities import QUANTITIES
 from prl.study.running import expected_digests
 
 STUDY = study_named("algorithms")
-TRAININGS = STUDY.experiment("algorithms.trainings").parameters["trainings"]
+TRAININGS = STUDY.parameters["trainings"]
 SERIAL = {
     cell.name.removesuffix("-serial"): cell
     for cell in (*STUDY.cells, *study_named("stopwatch").cells)
@@ -52,8 +54,8 @@ def test_every_algorithm_of_the_program_has_one_training():
 
 
 def test_naming_the_study_also_runs_the_stopwatchs_trainings_that_it_shows(tmp_path):
-    task = reproduce.load_task(reproduce.parse_arguments(["--only=algorithms", f"--prl={PRL}", f"--output={tmp_path}"]))
-    stages = [stage for stage in task.stages(reproduce.Costs()) if task.chosen(stage) and not stage.control]
+    task = task_of("--only=algorithms", f"--prl={PRL}", f"--output={tmp_path}")
+    stages = [stage for stage in task.stages(Costs()) if task.chosen(stage) and not stage.runs[0].cell.control]
     assert all(run.turn_rounds for stage in stages for run in stage.runs if run.cell.times_whole_runs)
     groups = {f"{stage.study}.{stage.group}" for stage in stages}
     assert groups == {"algorithms.all_reduce", "algorithms.fresh", *(entry["group"] for entry in TRAININGS)}
@@ -109,12 +111,6 @@ def test_eight_of_dqns_seeds_and_every_timed_one_reach_the_target_on_fresh_episo
         assert len(passed) >= 8 or serial.group != "dqn"
 
 
-def test_the_run_of_an_earlier_release_keeps_its_tasks_and_targets():
-    for study in (*load_studies(EARLIER_FOLDER), *load_studies(EARLIER_FOLDER / "c4ebf77b"), *load_studies()):
-        if study.name in (STUDY.name, "algorithm_seeds"):
-            assert studies_of_plan(study.plan(build_with(2)))[study.name].path == study.path
-
-
 def test_a_target_from_gymnasium_is_its_threshold():
     cells = [SERIAL[entry["group"]] for entry in TRAININGS if entry["source"] == "Gymnasium"]
     thresholds = [gymnasium.spec(cell.option("env").removeprefix("gym:")).reward_threshold for cell in cells]
@@ -134,14 +130,3 @@ def test_the_agents_target_lies_halfway_between_standing_still_and_flying_straig
     standing = -0.5 * 25 * nearest.sum(axis=1).mean()
     for group in ("algorithms.mappo", "algorithms.ippo"):
         assert SERIAL[group].target_return == pytest.approx((standing + flying) / 2, abs=0.1)
-
-
-@pytest.mark.parametrize(
-    ("group", "algorithms"),
-    [("serial", {cell.option("algorithm") for cell in OWN}), ("other_seeds", {"dqn", "vtrace", "sarsa"})],
-)
-def test_the_groups_of_the_seeds_select_what_they_did_in_each_release(tmp_path, group, algorithms):
-    words = ["--profile=full", f"--only=algorithm_seeds.{group}", f"--prl={PRL}", f"--output={tmp_path}"]
-    task = reproduce.load_task(reproduce.parse_arguments(words))
-    stages = [stage for stage in task.stages(reproduce.Costs()) if task.chosen(stage) and not stage.control]
-    assert {run.cell.option("algorithm") for stage in stages for run in stage.runs} == algorithms

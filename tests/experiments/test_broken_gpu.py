@@ -4,6 +4,7 @@ import shutil
 import subprocess
 
 import pytest
+from small_task import status_of
 from program import PRL
 from stand_in import FOLDER
 
@@ -25,7 +26,7 @@ def stand_in_driver(monkeypatch):
 def test_a_broken_driver_is_named_before_measuring_and_in_the_rows(monkeypatch, tmp_path, capsys, fault, cause):
     monkeypatch.setenv("PRL_STAND_IN_FAULT", fault)
     assert cause in missing_gpu(describe_build(PRL), {})
-    assert reproduce.main(["--profile=quick", "--dry-run", f"--prl={PRL}", f"--output={tmp_path}"]) == 0
+    assert status_of("--profile=quick", "--dry-run", f"--prl={PRL}", f"--output={tmp_path}") == 0
     assert cause in capsys.readouterr().err
 
 

@@ -4,9 +4,10 @@ import json
 from itertools import pairwise
 
 import pytest
+from small_task import status_of
 from program import PRL
 
-from prl.report.command import write_report
+from prl.report.writing import write_report
 from prl.report.records import RecordSet
 from prl.study import reproduce
 from prl.study.planning.study import load_study
@@ -41,9 +42,9 @@ def records(tmp_path_factory):
     folder = tmp_path_factory.mktemp("copies")
     (folder / "mine.toml").write_text(STUDY)
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(reproduce, "report", lambda _: None)
+        patch.setattr(reproduce, "write_report", lambda *_, **__: "")
         arguments = ["--study", str(folder / "mine.toml"), "--output", str(folder), "--prl", str(PRL)]
-        assert reproduce.main(arguments) == 0
+        assert status_of(*arguments) == 0
     return folder / "records"
 
 
@@ -107,4 +108,4 @@ def test_the_report_gives_the_gain_of_copies_with_cores_and_does_not_rank_them(
 )
 def test_copies_that_cannot_be_compared_with_one_serial_run_are_refused(tmp_path, old, new, named):
     with pytest.raises(ValueError, match=named):
-        load_study(tmp_path / "mine.toml", outside=True, source=STUDY.replace(old, new))
+        load_study(tmp_path / "mine.toml", source=STUDY.replace(old, new))

@@ -4,10 +4,13 @@ import json
 from dataclasses import replace
 
 import pytest
+from prl.report.writing import write_report
+from small_task import status_of
+from small_task import task_of
 from program import PRL
 from stand_in import STAND_IN
 
-from plots import report
+from prl.report import command as report
 from prl.study import reproduce
 from prl.study.machine.build import describe_build
 
@@ -27,9 +30,8 @@ cuda = { collect = "threads", workers = 2, device = "cuda", only_with_gpu = true
 def test_a_gpu_row_gets_a_speedup_without_losses_and_a_stand_in_gets_nothing(tmp_path, monkeypatch):
     (tmp_path / "mine.toml").write_text(STUDY)
     output = tmp_path / "out"
-    monkeypatch.setattr(reproduce, "stop_by_signals", lambda: None)
     assert (
-        reproduce.main(["--study", str(tmp_path / "mine.toml"), "--prl", str(STAND_IN), "--output", str(output)]) == 0
+        status_of("--study", str(tmp_path / "mine.toml"), "--prl", str(STAND_IN), "--output", str(output)) == 0
     )
 
     def comparisons_of(cell):
@@ -40,12 +42,10 @@ def test_a_gpu_row_gets_a_speedup_without_losses_and_a_stand_in_gets_nothing(tmp
 
     (path,) = (output / "records").glob("*cuda*")
     path.write_text(path.read_text().replace("Stand-in", "Renamed"))
-    report.write_report(output / "records", output)
+    write_report(output / "records", output)
     of_cores = {"mine.efficiency", "mine.serial_loss"}
     assert of_cores <= comparisons_of("threads")
     assert "mine.speedup" in comparisons_of("cuda") and not of_cores & comparisons_of("cuda")
-    page = (output / "report.md").read_text()
-    assert "GPU learner" in page and "also differ" not in page
 
 
 @pytest.mark.parametrize("gpus", [(), ("A100",)])
@@ -53,8 +53,8 @@ def test_a_gpu_row_is_not_run_where_the_build_cannot_run_it(tmp_path, monkeypatc
     build = describe_build(PRL)
     if not build.cuda_reason:
         pytest.skip("this build can learn on a GPU")
-    monkeypatch.setattr("prl.study.command_line.describe_build", lambda _: replace(build, gpus=gpus))
+    monkeypatch.setattr("prl.study.request.describe_build", lambda _: replace(build, gpus=gpus))
     (tmp_path / "mine.toml").write_text(STUDY.replace(", only_with_gpu = true", ""))
     words = ["--study", str(tmp_path / "mine.toml"), "--prl", str(PRL), "--output", str(tmp_path / "out")]
-    task = reproduce.load_task(reproduce.parse_arguments(words))
+    task = task_of(*words)
     assert list(task.outside.reasons(task.build)) == ["mine.modes-cuda"]

@@ -11,10 +11,14 @@ import gymnasium
 import pytest
 import synthetic
 from matplotlib.figure import Figure
+from prl.study.planning.task import Costs
+from prl.report.records.archive import unpacked
+from prl.report.writing import write_report
+from small_task import task_of
 from program import PRL, ROOT
 
 import prl
-from plots import report
+from prl.report import command as report
 from prl.report.records import load_records
 from prl.study import command_line, reproduce
 from prl.study.costs.calibration import StepCosts
@@ -56,21 +60,14 @@ def test_the_workers_follow_the_cores_and_all_rows_of_a_training_expect_one_stor
             assert ask_runner(describe_build(PRL), run.arguments[1:])
 
 
-@pytest.mark.parametrize(("cores", "most"), [(1, 2), (2, 2), (6, 4), (12, 8), (16, 16), (64, 16)])
-def test_long_training_has_two_workers_and_the_most_that_its_sizes_allow(cores, most):
-    runs = planned_runs(study_named("long_training"), cores)
-    for mode, largest in (("cheetah-all-reduce", most), ("cheetah-asynchronous", min(most, 8))):
-        assert {run.cell.workers for run in runs if mode in run.cell.name} == {2, largest}
-
-
-def test_a_real_run_leaves_out_the_rows_that_the_runner_refuses(monkeypatch, tmp_path):
-    study = study_named("long_training")
-    cells = [cell for cell in study.cells if re.search("cheetah-(serial|all-reduce)", cell.name)]
-    study = replace(study, cells=tuple(replace(cell, worker_counts=(2, 3)) for cell in cells))
-    monkeypatch.setattr(command_line, "studies_of_profile", lambda *_: [study])
-    words = ["--profile", "full", "--only", "long_training", "--prl", str(PRL), "--output", str(tmp_path)]
-    (planned,) = reproduce.load_task(reproduce.parse_arguments(words)).studies
-    assert list(planned.refused) == ["long_training.cheetah-all-reduce-3"]
+def test_the_suite_leaves_out_the_rows_of_a_stopwatch_that_the_runner_refuses(monkeypatch, tmp_path):
+    serial = CELLS["cheetah-serial"]
+    options = {"collect": "threads", "workers": "3", "agreement": "all-reduce"}
+    three = replace(serial, name="three", options=(*serial.options, *options.items()))
+    study = replace(STUDY, cells=(serial, replace(three, is_listed=True)))
+    monkeypatch.setattr("prl.study.request.load_studies", lambda: [study])
+    (planned,) = task_of("--prl", PRL, "--output", tmp_path).studies
+    assert list(planned.refused) == ["three"]
 
 
 @pytest.mark.parametrize("group", SEEDS)
@@ -106,55 +103,13 @@ def test_stable_baselines_has_the_settings_and_the_stopping_rule_of_the_serial_r
         assert theirs[key] == ours[key]
 
 
-def stages_of_a_quick_run(monkeypatch, output):
-    """The stages in the order in which a quick run would begin them, and its task. Nothing is measured."""
-    begun = []
-    monkeypatch.setattr(reproduce, "calibrate", lambda *_: reproduce.Costs())
-    monkeypatch.setattr(reproduce.EarlierPlan, "replace_by", lambda *_: None)
-    monkeypatch.setattr(reproduce, "plan_of", lambda *_: {})
-    monkeypatch.setattr(Execution, "run_stages", lambda _, stages, *__: begun.append(stages))
-    task = reproduce.load_task(reproduce.parse_arguments(["--profile=quick", f"--prl={PRL}", f"--output={output}"]))
-    reproduce.execute(task)
-    return begun, task
-
-
-def test_the_quick_run_measures_the_headline_before_anything_else(monkeypatch, tmp_path):
-    (first, _), _ = stages_of_a_quick_run(monkeypatch, tmp_path)
-    assert [(stage.study, stage.group) for stage in first] == [("stopwatch", "cheetah")]
+def test_the_quick_run_measures_the_headline_before_anything_else(tmp_path):
+    task = task_of("--profile=quick", f"--prl={PRL}", f"--output={tmp_path}")
+    assert [(stage.study, stage.group) for stage in task.urgent(task.stages(Costs()))] == [("stopwatch", "cheetah")]
 
 
 def test_without_mujoco_the_quick_run_says_what_to_install_and_plans_the_rest(monkeypatch, tmp_path):
     monkeypatch.setattr(software, "find_spec", lambda package: None if package == "mujoco" else package)
-    begun, task = stages_of_a_quick_run(monkeypatch, tmp_path)
-    assert {stage.study for stages in begun for stage in stages} == {"ppo", "workers"}
-    plan = task.studies[-1].plan(task.build)
-    assert "[mujoco]" in printed_by_a_quick_run(tmp_path, monkeypatch, plan | {"runs": []})
-
-
-def printed_by_a_quick_run(folder, monkeypatch, headline_plan):
-    """Redraws a quick run that has no headline, with this plan of the headline's group added to it."""
-    monkeypatch.setattr(Figure, "savefig", lambda *_, **__: None)
-    with report.unpacked(ROOT / "tests/stored/5e01ed61/quick.tar.xz") as stored:
-        records = shutil.copytree(stored, folder / "records", dirs_exist_ok=True)
-    plan = read_json(records / "plan.json", "plan")
-    plan["runs"] += headline_plan["runs"]
-    for part in ("cells", "unavailable"):
-        plan[part] |= {name: entry for name, entry in headline_plan[part].items() if ".cheetah-" in name}
-    (records / "plan.json").write_text(json.dumps(plan))
-    return report.write_report(records, folder).replace(str(folder), "results/quick")
-
-
-def test_the_quick_run_prints_the_three_tables_and_the_headline(monkeypatch, tmp_path):
-    with report.unpacked(STORED) as stored:
-        plan = read_json(stored / "plan.json", "plan")
-        plan["runs"] = [run for run in plan["runs"] if ".cheetah-" in run["cell"] and run["replicate"] == 1]
-        (tmp_path / "records").mkdir()
-        for run in plan["runs"]:
-            shutil.copy(stored / run["record"], tmp_path / "records")
-    printed = printed_by_a_quick_run(tmp_path, monkeypatch, plan)
-    lines = printed.splitlines()
-    assert max(map(len, lines)) <= 80 and lines[-1].startswith("Passed")
-    assert all(word in printed for word in ("Speedup", "Convergence", "Communication", "Amdahl"))
-    page = (tmp_path / "report.md").read_text()
-    serial = next(run for run in plan["runs"] if run["cell"].endswith("-serial"))
-    assert read_json(tmp_path / "records" / serial["record"], "train")["parameters_digest"] in page
+    task = task_of("--profile=quick", f"--prl={PRL}", f"--output={tmp_path}")
+    assert {stage.study for stage in task.stages(Costs())} == {"ppo", "workers"}
+    assert "[mujoco]" in task.studies[-1].reasons(task.build)["stopwatch.cheetah-serial"]

@@ -9,7 +9,7 @@ import synthetic
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build
 from prl.study.planning.profile import load_profile
-from prl.study.planning.study import Study, cells_of
+from prl.study.planning.study import stored_study
 
 FILES = {
     "mine.py": "import rewards\ndef make():\n    from world import physics",
@@ -37,7 +37,7 @@ def project(tmp_path, monkeypatch):
 
 def record_of(options):
     group = {"title": "mine", "replicates": 1, "seconds": 1, "cells": {"serial": options}}
-    study = Study("mine", "Mine", 1, {}, cells_of("mine", {"speed": group}), (), ())
+    study = stored_study("mine", {"groups": {"speed": group}})
     build = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())
     return study.stages(load_profile("smoke"), build, StepCosts())[0].runs[0].record
 

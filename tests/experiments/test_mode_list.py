@@ -7,7 +7,6 @@ from types import SimpleNamespace
 import pytest
 import synthetic
 
-from benchmarks import modes as make_modes
 from prl.advice import candidates as advice
 from prl.modes import MODES, Form
 from prl.study.machine.build import Build
@@ -20,12 +19,11 @@ NEW = replace(MODES[0], name="stealing", form=Form("stealing", "--grain 1", "thr
 
 @pytest.mark.parametrize("row", [*MODES, NEW], ids=lambda row: row.name)
 def test_every_command_offers_the_mode(monkeypatch, row):
-    for module in (study, problem_modes, advice, make_modes):
+    for module in (problem_modes, advice):
         monkeypatch.setattr(module, "MODES", (*MODES, NEW))
     wanted = row.options | {"workers": "1" if row.spares_a_core else "2"}
     workload = SimpleNamespace(environments=16, has_module=False, profile={"networks": 2})
     assert wanted in [options_of(one.mode.options.split()) for one in advice.candidates(workload, 2)]
-    assert wanted in [options_of(mode.options.split()) for mode in make_modes.modes([2])]
     assert wanted in [mode.options | {"workers": str(mode.workers)} for mode in problem_modes.candidates(16, 2, 2)]
     cells = study.study_named("workers").cells
     for group in {cell.group for cell in cells if cell.group.startswith(row.lists)}:
@@ -54,8 +52,9 @@ def test_advice_corrects_a_lag_unless_the_user_has_chosen(algorithm, given, corr
     [({}, True), ({"algorithm": "Recurrent-PPO"}, True), ({"algo": "a2c"}, False), ({"config": "mine.toml"}, False)],
 )
 def test_a_studys_listed_modes_know_the_spellings_of_ppo(options, corrected):
-    cells = study._with_listed_modes({"modes": "grid", "cells": {}, "options": options})["cells"]
-    assert ("lag-correction" in cells["pipelined-{workers}"]) == corrected
+    group = {"modes": "grid", "cells": {"serial": {}}, "options": options}
+    cells = {cell.name: cell for cell in study.stored_study("mine", {"groups": {"g": group}}).cells}
+    assert bool(cells["mine.g-pipelined-{workers}"].option("lag-correction")) == corrected
 
 
 CURVE = {"threads", "threads-all-reduce", "mpi-all-reduce", "fitted-pipeline"}
@@ -76,7 +75,7 @@ def cells_of_group(modes, own_cells):
         serial = {{}}
         {own_cells}
     """
-    mine = study.load_study(Path("mine.toml"), outside=True, source=source)
+    mine = study.load_study(Path("mine.toml"), source=source)
     build = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())
     return {cell.name.removeprefix("mine.g-"): cell for cell in mine.cells_on(build)}
 
@@ -103,14 +102,3 @@ def test_two_cells_of_the_user_cannot_have_one_name():
         "threads-{workers}" = { collect = "threads", workers = "{workers}" }"""
     with pytest.raises(ValueError, match="threads-2"):
         cells_of_group("curve", own_cells)
-
-
-@pytest.mark.parametrize("subject", ["g-learner-threads-2", "g-learner-threads-{workers}", "g-learner-*"])
-def test_a_study_that_names_the_curves_former_cell_gets_it(subject):
-    comparison = f"""[[comparison]]
-        id = "c"
-        quantity = "steps_per_second"
-        baseline = "g-serial"
-        subjects = "{subject}"
-    """
-    assert cells_of_group("curve", comparison)["learner-threads-2"].option("learner-threads") == "2"

@@ -8,9 +8,10 @@ import sys
 from pathlib import Path
 
 import pytest
+from small_task import status_of
 from program import PRL, ROOT
 
-from prl.report.command import write_report
+from prl.report.writing import write_report
 from prl.study import reproduce
 from prl.study.command.cell import PROGRAM
 from prl.study.planning.runs import Run
@@ -40,14 +41,12 @@ def trainer(workers="{workers}", seed="{seed}", key="return"):
 @pytest.fixture
 def call(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setenv("PYTHONPATH", str(ROOT))
-    monkeypatch.setenv("PYTHONSAFEPATH", "1")
-    monkeypatch.setattr(reproduce, "report", lambda _: None)
-    monkeypatch.setattr(reproduce, "stop_by_signals", lambda: None)
+    monkeypatch.setenv("PYTHONPATH", str(ROOT / "python"))
+    monkeypatch.setattr(reproduce, "write_report", lambda *_, **__: "")
     monkeypatch.setattr("prl.study.command.request.REPLICATES", 3)
     Path("train.py").write_text(TRAINER)
     Path("local_module.py").write_text("SECONDS = 1e-4")
-    return lambda *words: reproduce.main(["--prl", str(PRL), "--output", "out", *words])
+    return lambda *words: status_of("--prl", str(PRL), "--output", "out", *words)
 
 
 def report():
@@ -217,7 +216,7 @@ def test_a_log_with_two_readings_fails_until_options_settle_it(call, capsys, mon
 def test_ctrl_c_leaves_no_process_behind(call):
     Path("run.sh").write_text(STUBBORN)
     os.mkfifo("started")
-    words = [sys.executable, "-m", "prl.study.reproduce", "--prl", PRL, "--output", "out"]
+    words = [sys.executable, "-m", "prl", "reproduce", "--prl", PRL, "--output", "out"]
     with subprocess.Popen(["env", "--default-signal=INT", *words, "--command", "sh run.sh started"]) as suite:
         daemon = subprocess.check_output(["cat", "started"], text=True, timeout=300).strip()
         assert Path("/proc", daemon).exists()
@@ -253,9 +252,9 @@ def test_a_mistake_is_named_before_anything_is_written(call, capsys, words, name
 @pytest.mark.parametrize("program", ["sh", "./run.sh", "/usr/bin/python3"])
 def test_a_program_may_be_any_executable_and_keeps_an_option_named_command(program):
     source = f'groups.a.cells.b = {{ program = ["{program}"], command = "x" }}'
-    (cell,) = load_study(Path("mine.toml"), outside=True, source=source).cells
+    (cell,) = load_study(Path("mine.toml"), source=source).cells
     assert cell.options == (("command", "x"),)
-    assert Run(cell, 1, (), "", 0, cell.program).words(PRL, "python") == [program]
+    assert Run(cell, 1, (), "", 0).words(PRL, "python") == [program]
 
 
 def test_the_example_gives_both_libraries_the_same_settings(call, monkeypatch):
@@ -278,12 +277,6 @@ def test_the_example_gives_both_libraries_the_same_settings(call, monkeypatch):
     expected = {"minibatch": model.batch_size, "epochs": model.n_epochs, "clip": model.clip_range(1)}
     expected |= {name: getattr(model, name) for name in ("learning_rate", "gamma", "gae_lambda")}
     assert {name: ours["configuration"]["hyperparameters"][name] for name in expected} == pytest.approx(expected)
-
-
-def test_the_measuring_program_starts_without_the_import_path_that_prl_reproduce_sets(tmp_path, monkeypatch):
-    monkeypatch.delenv("PYTHONPATH", raising=False)
-    command = [*import_settings(PROGRAM), sys.executable, *PROGRAM[1:], "--help"]
-    assert subprocess.run(command, cwd=tmp_path, capture_output=True, check=False).returncode == 0
 
 
 @pytest.mark.parametrize("was_stopped", [False, True])

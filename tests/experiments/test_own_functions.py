@@ -4,9 +4,10 @@ import csv
 import sys
 
 import pytest
+from prl.report.writing import write_report
 from program import read_json, run
 
-from plots import report
+from prl.report import command as report
 from prl.study.planning.study import load_study
 
 FUNCTIONS = """
@@ -59,6 +60,7 @@ columns = [
 @pytest.fixture(autouse=True)
 def fresh_imports(monkeypatch, no_drawing):
     monkeypatch.setattr(sys, "path", list(sys.path))
+    monkeypatch.setattr("prl.study.functions._own", {})
     yield
     sys.modules.pop("own_metrics", None)
 
@@ -85,8 +87,8 @@ def results_in(folder):
     return estimates, row
 
 
-def redraw(measured, folder, *words):
-    return report.main([str(measured), "--output", str(folder), *map(str, words)])
+def redraw(measured, folder, study=None):
+    write_report(measured, folder, study_file=study)
 
 
 def test_the_functions_beside_a_named_study_run(measured, tmp_path):
@@ -94,7 +96,7 @@ def test_the_functions_beside_a_named_study_run(measured, tmp_path):
     assert estimates["mine.own:g-short"]["value"] == pytest.approx(64)
     assert estimates["mine.race:g-long/g-short"]["bound"] == pytest.approx(1000)
     assert row == {"steps": "256", "absent": "none", "bound": "1000"}
-    assert redraw(measured, tmp_path, "--study", write_study(tmp_path)) == 0
+    redraw(measured, tmp_path, write_study(tmp_path))
     assert results_in(tmp_path) == (estimates, row)
 
 
@@ -102,24 +104,24 @@ def test_the_functions_beside_a_named_study_run(measured, tmp_path):
 def test_a_function_that_only_the_records_name_is_not_imported(measured, tmp_path, names_a_file):
     without_functions = write_study(tmp_path, STUDY.partition("[[comparison]]")[0])
     sys.path.append(str(tmp_path))
-    assert redraw(measured, tmp_path, *(["--study", without_functions] if names_a_file else [])) == 0
+    redraw(measured, tmp_path, without_functions if names_a_file else None)
     assert "own_metrics" not in sys.modules
     estimates, row = results_in(tmp_path)
     assert "mine.own:g-short" not in estimates and "--study" in row["steps"] and "--study" in row["bound"]
 
 
 def test_the_error_behind_an_empty_column_is_named_once(measured, tmp_path, capsys):
-    assert redraw(measured, tmp_path, "--study", write_study(tmp_path)) == 0
+    redraw(measured, tmp_path, write_study(tmp_path))
     (warning,) = (line for line in capsys.readouterr().err.splitlines() if "own_metrics" in line)
     assert "own_metrics:absent" in warning and "no such field" in warning
     assert warning in (measured.parent / "errors.txt").read_text()
 
 
 @pytest.mark.parametrize("function", ["absent", "nothing"])
-def test_a_function_that_gives_no_number_is_named(measured, tmp_path, capsys, function):
+def test_a_function_that_gives_no_number_is_named(measured, tmp_path, function):
     study = write_study(tmp_path, STUDY.replace('steps"\narguments = { unit = 2 }', f'{function}"'))
-    assert redraw(measured, tmp_path, "--study", study) == 2
-    assert f"own_metrics:{function}" in capsys.readouterr().err
+    with pytest.raises(ValueError, match=f"own_metrics:{function}"):
+        redraw(measured, tmp_path, study)
 
 
 @pytest.mark.parametrize(
@@ -127,7 +129,7 @@ def test_a_function_that_gives_no_number_is_named(measured, tmp_path, capsys, fu
     [
         ("own_metrics:steps", "own_metric:steps", "'own_metric'"),
         ("own_metrics:steps", "own_metrics.py:steps", "without"),
-        ("own_metrics:steps", "experiments.own_metrics:steps", "experiments/__init__.py"),
+        ("own_metrics:steps", "experiments.own_metrics:steps", "experiments.own_metrics"),
         (":absent", ":absnt", "absnt"),
         ("unit = 2", "units = 2", "units"),
         (":limit", ":always", "bound"),
@@ -136,4 +138,4 @@ def test_a_function_that_gives_no_number_is_named(measured, tmp_path, capsys, fu
 )
 def test_a_mistake_in_a_functions_name_or_arguments_is_found_before_the_runs(tmp_path, right, wrong, named):
     with pytest.raises(ValueError, match=named):
-        load_study(write_study(tmp_path, STUDY.replace(right, wrong)), outside=True)
+        load_study(write_study(tmp_path, STUDY.replace(right, wrong)))

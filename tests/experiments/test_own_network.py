@@ -5,9 +5,11 @@ import lzma
 import shutil
 
 import pytest
+from prl.report.writing import write_report
+from small_task import status_of
 from program import PRL, ROOT
 
-from plots import report
+from prl.report import command as report
 from prl.advice import answer, checks
 from prl.advice.candidates import SERIAL, Candidate, candidates
 from prl.advice.other_trainers import subject_of
@@ -45,10 +47,9 @@ def test_a_page_names_the_module_and_calls_it_exact_only_if_its_record_does(tmp_
     shutil.copy(ROOT / "examples/my_net.py", tmp_path / "secret/net.py")
     (tmp_path / "mine.toml").write_text(STUDY.format(folder=tmp_path))
     output = tmp_path / "out"
-    monkeypatch.setattr(reproduce, "stop_by_signals", lambda: None)
     # The check would start PyTorch twice more.
     monkeypatch.setattr("prl.study.planning.runner_check.ask_runner", lambda *_: {})
-    assert reproduce.main(["--study", str(tmp_path / "mine.toml"), "--prl", str(PRL), "--output", str(output)]) == 0
+    assert status_of("--study", str(tmp_path / "mine.toml"), "--prl", str(PRL), "--output", str(output)) == 0
     page = (output / "report.md").read_text().replace("\\", "")
     assert "| net.py:mlp " in page and "width=8" in page and IDENTICAL in page
 
@@ -60,7 +61,7 @@ def test_a_page_names_the_module_and_calls_it_exact_only_if_its_record_does(tmp_
     record = json.loads(path.read_text())
     record["module"]["exact"] = False
     path.write_text(json.dumps(record))
-    report.write_report(output / "records", output)
+    write_report(output / "records", output)
     assert IDENTICAL not in (output / "report.md").read_text()
 
 

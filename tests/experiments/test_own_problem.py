@@ -7,6 +7,8 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from prl.study.planning.task import Costs
+from small_task import task_of
 from program import PRL
 from scripted_clock import ScriptedClock
 
@@ -21,7 +23,7 @@ from prl.study.problem import design, probe, request, sizing
 from prl.study.problem.modes import Mode
 from prl.study.problem.probe import Probe
 from prl.study.problem.study_text import Group, options_of, study_text
-from prl.study.reproduce import Costs, describe_plan, load_task, parse_arguments
+from prl.study.plan_text import announce
 from prl.study.running.progress import Progress
 
 CONFIGURATION = {"algorithm": "ppo", "environments": 16, "steps_per_round": 2048, "hyperparameters": {"minibatch": 64}}
@@ -39,7 +41,7 @@ def task_for(tmp_path, monkeypatch):
     monkeypatch.setattr(design, "ask_runner", lambda *_: {})
     monkeypatch.setattr("prl.study.planning.runner_check.ask_runner", lambda *_: {})
     common = ["--prl", str(PRL), "--env", "CartPole-v1", "--output", "out"]
-    return lambda *words: load_task(parse_arguments([*common, *words]))
+    return lambda *words: task_of(*common, *words)
 
 
 def runs_of(task):
@@ -105,14 +107,14 @@ def test_options_come_back_from_the_file_as_they_were_typed():
     words = ["--env", "py:my é.py:E", "--env-arg", 'a={"b": "\\"}', "--env-arg", "c={d}", "--initial-log-std", "-1"]
     words += ["--network", "py:net.py:make", "--network-arg", "sizes=[8, 8]", "--network-arg", "name={e}"]
     text = study_text({"options": options_of(words)}, [], [Group("only", "", {}, {"serial": {}})])
-    (cell,) = load_study(Path("mine.toml"), outside=True, source=text).cells
+    (cell,) = load_study(Path("mine.toml"), source=text).cells
     assert cell.arguments({}, 1, StepCosts()) == ["train", *words, "--seed", "1"]
 
 
 def on_machine(monkeypatch, memory_bytes=1e12, **fields):
     build = describe_build(PRL)
     build = replace(build, machine=build.machine | {"memory_bytes": memory_bytes}, **fields)
-    monkeypatch.setattr("prl.study.command_line.describe_build", lambda _: build)
+    monkeypatch.setattr("prl.study.request.describe_build", lambda _: build)
 
 
 @pytest.mark.parametrize("budget", ["90s", "2h"])
@@ -255,7 +257,7 @@ def slow_task_for(tmp_path, monkeypatch):
 
         monkeypatch.setattr(probe.Problem, "launch", launch)
         monkeypatch.setattr("prl.advice.workload._with_measured_cores", lambda workload, _: workload)
-        return load_task(parse_arguments(["--prl", str(PRL), "--env", "slow", "--dry-run", "--budget", budget]))
+        return task_of("--prl", str(PRL), "--env", "slow", "--dry-run", "--budget", budget)
 
     return planned
 
@@ -283,7 +285,7 @@ def test_a_short_budget_times_the_basic_modes_first_and_its_plan_fits_100_column
     task = task_for("--budget", "30s")
     plain = {run.cell.option("collect") for run in runs_of(task) if len(run.cell.name.split("-")) == 3}
     assert {"threads", "processes", "mpi"} <= plain
-    describe_plan(task, task.stages(Costs()), set(), Progress({}))
+    announce(task, task.stages(Costs()), set(), Costs())
     lines = [line for line in capsys.readouterr().out.splitlines() if str(task.output) not in line]
     assert max(map(len, lines)) <= 100
 

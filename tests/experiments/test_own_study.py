@@ -8,16 +8,20 @@ from types import SimpleNamespace
 
 import pytest
 import synthetic
+from prl.report.writing import write_report
+from small_task import task_of
+from prl.study.planning.task import Costs
+from small_task import status_of
 from program import PRL
 from small_task import FinishedChild, small_task
 
-from plots import report
+from prl.report import command as report
 from prl.study import reproduce
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build
 from prl.study.machine.hosts import Host
 from prl.study.planning.profile import load_profile
-from prl.study.planning.study import check_distinct, load_study, stored_tables, study_named
+from prl.study.planning.study import load_study, stored_study, study_named
 from prl.study.running import execution
 
 STUDY = """
@@ -32,7 +36,7 @@ BUILD = Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())
 
 
 def study_of(text, name="mine.toml"):
-    return load_study(Path(name), outside=True, source=text)
+    return load_study(Path(name), source=text)
 
 
 def first_runs(study, *hosts):
@@ -44,9 +48,8 @@ def first_runs(study, *hosts):
 @pytest.fixture
 def call(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(reproduce, "report", lambda _: None)
-    monkeypatch.setattr(reproduce, "stop_by_signals", lambda: None)
-    return lambda *words: reproduce.main(["--prl", str(PRL), "--output", "out", *words])
+    monkeypatch.setattr(reproduce, "write_report", lambda *_, **__: "")
+    return lambda *words: status_of("--prl", str(PRL), "--output", "out", *words)
 
 
 @pytest.mark.parametrize(
@@ -88,6 +91,12 @@ def call(tmp_path, monkeypatch):
         ("serial = {}", r'serial = { env_arg = ["a=1\u2028b=2"] }', ["line break"]),
         ("serial = {}", r'serial = { env-arg = "a=1\nb" }', ["line break"]),
         ("[groups.speed]", 'order = "40"\n[groups.speed]', ["order"]),
+        ("[groups.speed]", "[comparison]\n[groups.speed]", ["comparison", "two brackets"]),
+        ("[groups.speed]", '[[comparison]]\nid = "c"\n[groups.speed]', ["comparison c", "'quantity' is missing"]),
+        ("[groups.speed]", '[[page.fold]]\ntitel = ""\n[groups.speed]', ["page.fold 1", "'title'"]),
+        ("[groups.speed]", 'uses = ["stopwatch.cheeta"]\n[groups.speed]', ["'stopwatch.cheetah'"]),
+        ("[groups.speed]", '[claim.c]\nsummary = ""\nparts = [{ of = "fast:a", above = 1 }]\n[groups.speed]', ["fast:a"]),
+        ("serial = {}", "serial = { worker_counts = [0] }", ["cells.serial.worker_counts", "from 1"]),
         ("[groups.speed]", "[profiles.defualt]\n[groups.speed]", ["'default'"]),
     ],
 )
@@ -135,9 +144,9 @@ def test_a_length_is_read_as_prl_train_reads_it(steps):
 
 def test_a_size_that_only_another_profile_has_is_no_obstacle():
     text = STUDY.replace("= 2", '= "seeds"') + "[profiles]\ndefault.seeds = 2\nfull.seeds = 1_000_000"
-    study_of(text).check_size(load_profile("default"), BUILD)
+    study_of(text).check(load_profile("default"), BUILD)
     with pytest.raises(ValueError, match="runs"):
-        study_of(text).check_size(load_profile("full"), BUILD)
+        study_of(text).check(load_profile("full"), BUILD)
 
 
 @pytest.mark.parametrize(
@@ -156,26 +165,30 @@ def test_only_text_with_an_argument_on_each_line_is_split(capsys, written, argum
 
 
 def test_a_stored_study_opens_although_it_would_be_refused_as_a_new_one():
-    text = STUDY.replace("= 2", "= 1_000_000").replace("serial = {}", r'serial = { env-arg = ["a=1\nb=2"] }')
-    assert stored_tables("mine", text + TABLE)
+    text = STUDY.replace("serial = {}", r'serial = { env-arg = ["a=1\nb=2"] }')
+    assert stored_study("mine", text + TABLE).views
 
 
 def test_a_file_with_windows_line_ends_and_a_byte_order_mark_is_the_same_study(tmp_path):
     (tmp_path / "mine.toml").write_text(STUDY, encoding="utf-8-sig", newline="\r\n")
-    assert load_study(tmp_path / "mine.toml", outside=True).cells == study_of(STUDY).cells
+    assert load_study(tmp_path / "mine.toml").cells == study_of(STUDY).cells
 
 
-def test_it_cannot_stand_in_for_a_built_in_study_or_claim():
-    assert study_of(STUDY, "ppo.toml").name != "ppo"
-    claim = '[[experiment]]\nid = "D4.c5"\nquantity = ""\nline = ""\nsetting = ""'
-    with pytest.raises(ValueError, match=r"D4\.c5"):
-        check_distinct([study_named("communication"), study_of(STUDY + claim)])
+def test_for_each_varies_the_estimator():
+    comparison = 'id = "{how}"\nquantity = "final_return"\nsubjects = "speed-serial"\nestimator = "{how}"'
+    study = study_of(f'{STUDY}[[comparison]]\n{comparison}\nfor_each.how = ["mean", "median"]')
+    assert [one.estimator for one in study.comparisons[:2]] == ["mean", "median"]
 
 
-def test_a_further_study_of_the_suite_leaves_it_its_name_and_its_page(monkeypatch):
-    monkeypatch.setattr("prl.study.planning.study.has_module", lambda _: True)
-    study = study_of(STUDY, "architectures.toml")
-    assert study.name == "architectures" and study.standard
+def test_a_folder_is_resumed_under_the_name_that_the_study_has_there(call):
+    Path("my_ppo.toml").write_text(STUDY)
+    assert status_of("--prl", PRL, "--study", "my_ppo.toml") == 0
+    plan = Path("results/studies/my_ppo/records/plan.json")
+    plan.write_text(plan.read_text().replace("my_ppo.toml", "ppo.toml"))
+    Path("my_ppo.toml").rename("ppo.toml")
+    task = task_of("--prl", PRL, "--study", "ppo.toml")
+    assert task.outside.name == "my_ppo" and task.records == plan.parent.resolve()
+    assert all((task.records / run.record).is_file() for stage in task.stages(Costs()) for run in stage.runs)
 
 
 def test_it_runs_alone_from_another_folder_resumes_and_replaces_no_other_results(call):
@@ -208,7 +221,7 @@ def test_it_runs_alone_from_another_folder_resumes_and_replaces_no_other_results
 def test_mpi_cells_span_the_hosts_up_to_all_their_cores():
     study = study_of(STUDY + '"mpi-{workers}" = { collect = "mpi", schedule = "async", when_oversubscribed = 0 }')
     runs = first_runs(study, *"abcd")
-    places = {name.removeprefix("mine.speed-"): (len(run.hosts), run.ranks) for name, run in runs.items()}
+    places = {name.removeprefix("mine.speed-"): (len(run.hosts), run.cell.ranks if run.hosts else 1) for name, run in runs.items()}
     assert places == {"serial": (0, 1), "many-2": (0, 1), "mpi-2": (3, 3), "mpi-4": (4, 5), "mpi-8": (4, 9)}
     one, two, two_others = (first_runs(study, *hosts)["mine.speed-mpi-2"].record for hosts in ("a", "ab", "cd"))
     assert one != two == two_others
@@ -227,7 +240,7 @@ def test_the_clock_ends_the_runs_and_the_next_call_goes_on(tmp_path, monkeypatch
     monkeypatch.setattr(execution, "time", SimpleNamespace(monotonic=lambda: 10.0 * len(commands)))
     task = small_task(tmp_path, [], [study_of(STUDY)])
     for deadline, runs, is_cut in ((35, 3, True), (70, 4, False)):
-        assert reproduce.execute(replace(task, deadline=deadline)) == {}
+        assert reproduce.run_task(replace(task, deadline=deadline)) == {}
         plan = json.loads((task.records / "plan.json").read_text())
         assert len(commands) == len(plan["runs"]) == runs
         assert bool(plan["studies"]["mine"]["left_out"]) == is_cut
@@ -264,9 +277,9 @@ def test_a_file_without_its_option_gets_a_hint(call, capsys):
     assert "usage: prl reproduce" in error
 
 
-def test_a_quantity_that_the_records_lack_is_named_without_a_traceback(call, capsys):
+def test_a_quantity_that_the_records_lack_is_named_without_a_traceback(call):
     comparison = '[[comparison]]\nid = "lacking"\nquantity = "peak_bytes"\nsubjects = "speed-serial"\n'
     Path("mine.toml").write_text(STUDY + comparison)
     assert call("--study", "mine.toml") == 0
-    assert report.main(["out"]) == 2
-    assert "mine.lacking" in capsys.readouterr().err
+    with pytest.raises(ValueError, match=r"mine\.lacking"):
+        write_report(Path("out"), Path("out"))

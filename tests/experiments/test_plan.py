@@ -1,4 +1,4 @@
-"""Plans: order, launches, arguments, and that every experiment names cells that exist."""
+"""Plans: order, launches, arguments and calibrated costs."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ import synthetic
 
 from prl.study.machine.build import Build
 from prl.study.costs.calibration import StepCosts, calibrate, step_cost_seconds, step_costs
-from prl.study.definitions import REGIMES, load_experiments
 from prl.study.documents import load_documents
 from prl.study.planning.profile import load_profile, profile_names
 from prl.study.planning.runs import interleave
@@ -27,17 +26,16 @@ def test_launch_rounds_run_forth_and_back() -> None:
 
 
 def test_rows_without_verdict_run_once_where_they_take_long() -> None:
-    profile = load_profile("default")
-    amounts = STUDY.amounts_of(profile)
+    amounts = STUDY.amounts_of(load_profile("default"))
     assert CELLS["busy.mpi-4"].count(amounts, 2) == 1
-    assert CELLS["busy.mpi-4"].count(amounts, 4) == profile.cost_launches
-    assert CELLS["wait.mpi-16"].count(amounts, 2) == profile.cost_launches
+    assert CELLS["busy.mpi-4"].count(amounts, 4) == amounts["cost_launches"]
+    assert CELLS["wait.mpi-16"].count(amounts, 2) == amounts["cost_launches"]
     assert CELLS["as_is.mpi-16"].count(amounts, 2) == 1
-    assert CELLS["as_is.mpi-16"].count(amounts, 16) == profile.launches
+    assert CELLS["as_is.mpi-16"].count(amounts, 16) == amounts["launches"]
     assert CELLS["as_is.mpi-16-split"].count(amounts, 2) == 1
     assert CELLS["busy.mpi-4-split"].count(amounts, 2) == 0
-    assert CELLS["busy.mpi-4-split"].count(amounts, 4) == profile.cost_launches
-    assert CELLS["wait.mpi-2-split"].count(amounts, 2) == profile.cost_launches
+    assert CELLS["busy.mpi-4-split"].count(amounts, 4) == amounts["cost_launches"]
+    assert CELLS["wait.mpi-2-split"].count(amounts, 2) == amounts["cost_launches"]
 
 
 def test_workers_that_wait_are_not_oversubscribed_unless_they_learn() -> None:
@@ -85,32 +83,10 @@ def test_calibration_takes_the_median_round() -> None:
         "configuration": {"steps_per_round": 2048},
         "seconds": {"rounds": [{"total": t, "learn": 0.5 * t} for t in (0.1, 5.0, 0.1, 0.2, 0.1)]},
     }
-    document = calibrate(record, Path("calibration.serial.1-0.json"), 245.0)
+    document = calibrate(record, "calibration.serial.1-0.json", 245.0)
     assert document["round_seconds_without_cost"] == 0.1
     assert document["step_cost_seconds"] == step_cost_seconds(0.1, 2048, 245.0)
     assert step_costs(document).learning == 0.05 / 2048
-
-
-def test_experiments_name_cells_and_document_rows_that_exist() -> None:
-    documents = load_documents()
-    experiments = load_experiments()
-    assert {f"D4.c{i}" for i in range(1, 8)} <= experiments.keys()
-    assert {name for name in documents.tables if name.startswith("D4.")} <= experiments.keys()
-    for experiment in experiments.values():
-        for row in experiment.rows:
-            names = [f"{regime}.{row.cell}" for regime in row.regimes]
-            assert any(name in CELLS for name in names), f"{experiment.id}: {row.cell}"
-            if row.document:
-                documents.row(experiment.id, *row.document)
-    for row in experiments["D4.convergence"].parameters["rows"]:
-        assert row["cell"] in {cell.name for cell in study_named("ppo").cells}
-        for regime, cell in row.get("rounds", {}).items():
-            assert f"{regime}.{cell}" in CELLS
-
-
-def test_experiments_state_quantity_line_and_setting() -> None:
-    for experiment in load_experiments().values():
-        assert experiment.quantity and experiment.line and experiment.setting
 
 
 def test_cells_that_the_runner_refuses_are_left_out_with_its_reason() -> None:
@@ -129,8 +105,3 @@ def test_cells_that_the_runner_refuses_are_left_out_with_its_reason() -> None:
 def test_unknown_profile_lists_the_known_ones() -> None:
     with pytest.raises(ValueError, match="smoke, default, full"):
         load_profile("hasty")
-
-
-def test_timing_cells_exist_in_their_regimes_alone() -> None:
-    assert "wait.threads-16" in CELLS and "busy.threads-16" not in CELLS
-    assert {cell.group for cell in CELLS.values() if cell.kind == "timing"} == set(REGIMES)

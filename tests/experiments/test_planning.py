@@ -1,4 +1,4 @@
-"""Plans on other machines, the order of a run, its estimate, and study files with mistakes."""
+"""Plans on other machines, their estimates, and study files with mistakes."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -15,7 +15,7 @@ from prl.study.planning.estimate import slowness, wall_seconds
 from prl.study.planning.profile import load_profile
 from prl.study.planning.study import FOLDER, load_study, study_named
 from prl.study.planning.task import Costs
-from prl.study.reproduce import execute
+from prl.study.reproduce import run_task
 
 
 def stages(study, cpus=2, cores=2):
@@ -35,7 +35,7 @@ def stages(study, cpus=2, cores=2):
     ],
 )
 def test_workers_are_swept_up_to_the_physical_cores_on_one_problem(cpus, cores, counts):
-    for stage in (stage for stage in stages("workers", cpus, cores) if not stage.control):
+    for stage in (stage for stage in stages("workers", cpus, cores) if not stage.runs[0].cell.control):
         runs = [synthetic.parse_options(list(run.arguments)) for run in stage.runs]
         if stage.runs[0].cell.name.startswith("workers.grid_"):
             # The grid is the same on every machine.
@@ -44,15 +44,6 @@ def test_workers_are_swept_up_to_the_physical_cores_on_one_problem(cpus, cores, 
         assert {int(run["workers"]) for run in runs} == {1, *counts}
         (sizes,) = {(run["envs"], run["steps-per-round"], run["minibatch"]) for run in runs}
         assert all(int(size) % count == 0 for size in sizes for count in counts)
-
-
-def test_the_three_tables_are_shown_before_other_studies_run(tmp_path):
-    task, seen = small_task(tmp_path, FEW_CELLS, [study_named("rules")]), []
-    with mock.patch("prl.study.running.execution.Child", FinishedChild):
-        for _ in range(2):
-            execute(task, lambda task: seen.append(set(load_records(task.records).runs)))
-    assert seen == [set(FEW_CELLS) - {"busy.serial"}]  # no table of the three has it
-    assert "rules.learning-a2c" in load_records(task.records).runs
 
 
 def test_a_slower_machine_lengthens_computing_more_than_waiting():

@@ -6,10 +6,12 @@ import io
 import json
 
 import pytest
+from small_task import task_of
 from program import PRL
 
 from prl.study import reproduce
-from prl.study.running.progress import Progress, clock
+from prl.interleave import clock
+from prl.study.running.progress import Progress
 
 
 def test_guesses_are_corrected_by_what_runs_of_the_same_kind_took() -> None:
@@ -55,10 +57,14 @@ class Terminal(io.StringIO):
 def test_rows_never_outgrow_the_terminal_since_they_could_not_be_erased(monkeypatch):
     monkeypatch.setenv("COLUMNS", "20")
     monkeypatch.setenv("LINES", "4")
+    monkeypatch.setenv("TERM", "xterm")
     screen = Terminal()
-    Progress({}, screen).running(["title"], ["x" * 50] * 9)
+    progress = Progress({}, screen)
+    progress.running(["title"], ["x" * 50] * 9)
     drawn = screen.getvalue()
-    assert drawn.count("\n") == drawn.count("\x1b[A") == 3 and drawn.count("x") == 3 * 19
+    assert drawn.count("\n") == 3 and drawn.count("x") == 2 * 19
+    progress.close()
+    assert screen.getvalue().count("x" * 19) <= 4
 
 
 STUDY = """
@@ -77,7 +83,7 @@ def test_whole_trainings_show_each_modes_seconds_and_return_while_they_run(tmp_p
     monkeypatch.setattr(Progress, "running", lambda _self, _titles, rows, _spent: shown.append(rows))
     (tmp_path / "timed.toml").write_text(STUDY)
     words = [f"--study={tmp_path}/timed.toml", f"--output={tmp_path}/out", f"--prl={PRL}"]
-    assert not reproduce.execute(reproduce.load_task(reproduce.parse_arguments(words)))
+    assert not reproduce.run_task(task_of(*words))
     # A run's last round is always reported, and the first run to finish is shown while the other takes its turn.
     rows = [row.split() for row in shown[-1] if "384 steps" in row]
     assert len(shown[-1]) == 2 and rows

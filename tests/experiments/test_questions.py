@@ -11,7 +11,7 @@ from small_task import FinishedChild, small_task
 
 from prl.report.records import load_records
 from prl.study.planning.study import load_studies, load_study, study_named
-from prl.study.reproduce import execute
+from prl.study.reproduce import run_task
 
 STUDY = """
 title = "asked"
@@ -37,7 +37,7 @@ def counts(tmp_path, only="asked", **profile):
     (tmp_path / "asked.toml").write_text(STUDY)
     task = small_task(tmp_path, [], [load_study(tmp_path / "asked.toml")], **profile)
     with mock.patch("prl.study.running.execution.Child", side_effect=FinishedChild) as child:
-        execute(replace(task, only=(only,)))
+        run_task(replace(task, only=(only,)))
     return [len(runs) for runs in load_records(task.records).runs.values()], child.call_count
 
 
@@ -51,28 +51,12 @@ def test_the_winner_goes_on_until_it_is_precise_and_a_second_call_adds_nothing(t
 
 @pytest.mark.parametrize(
     ("old", "new", "named"),
-    [('"four"]', '"five"]', "five"), ("budget = 100", "", "budget"), ("timed = true", "", "timed")],
+    [('"four"]', '"five"]', "five"), ("budget = 100", "", "budget"), ("timed = true", "timed = false", "timed")],
 )
 def test_a_bad_question_is_named(tmp_path, old, new, named):
     (tmp_path / "asked.toml").write_text(STUDY.replace(old, new))
     with pytest.raises(ValueError, match=named):
         load_study(tmp_path / "asked.toml")
-
-
-def test_the_first_page_chooses_among_the_modes_that_the_run_chose_among():
-    for workload in tomllib.loads((ROOT / "experiments/what_pays.toml").read_text())["workload"]:
-        asked = {
-            (one.cells, one.against) for group in study_named(workload["study"]).questions.values() for one in group
-        }
-        cells = tuple(way["cell"] for way in workload["ways"])
-        assert {(cells[:1], workload["base"]), (cells, workload["base"])} <= asked
-
-
-def test_thresholds_are_those_of_the_claims():
-    for study in load_studies():
-        thresholds = {one.threshold for group in study.questions.values() for one in group} - {None}
-        lines = {experiment.parameters.get(key) for experiment in study.experiments for key in ("line", "large_gain")}
-        assert thresholds <= lines
 
 
 def test_the_plan_notes_whether_the_budget_or_an_answer_ended_a_question(tmp_path):

@@ -14,14 +14,16 @@ from types import SimpleNamespace
 
 import pytest
 import synthetic
-from experiments.freeze import amendment_entries
-from plots.pages import grid, quick
-from plots.pages.quick import REFERENCE
+from prl.report.records.archive import unpacked
+from prl.report.writing import write_report
+from small_task import status_of
+from small_task import task_of
 from program import PRL, ROOT
-from traced_intervals import formatted_intervals, untraced
 
 from prl.modes import value_of
-from prl.report import difference, report
+from prl.report import command as report
+from prl.report import difference
+from prl.study import reproduce
 from prl.report.estimates.measured import Measured
 from prl.report.records.archive import plan_in
 from prl.study.costs.calibration import StepCosts
@@ -33,12 +35,12 @@ from prl.study.running import expected_digests, packing, stored_steps
 from prl.study.running.digest_check import DigestCheck, check_digests
 from prl.study.running.expected_digests import ExpectedDigests, digest_of_run, serial_runs
 from prl.study.running.freshness import read_json
-from tools import reference, reproduce
 
 STUDIES = load_studies()
 PROFILE = load_profile(QUICK)
 STORED = json.loads(expected_digests.FILE.read_text())
 PACKED_RUNS = sorted((ROOT / "results/machines").glob("*.tar.xz"))
+REFERENCE = ROOT / "tests/stored/5e01ed61/quick.tar.xz"
 
 
 def model_build(cores=2, instruction_set="AVX2"):
@@ -173,15 +175,14 @@ def test_only_a_platform_that_may_round_differently_is_excused(monkeypatch):
 def reproduce_one_task(output):
     """Runs every mode of one task once, with no time limit, and returns the exit status."""
     words = ["--profile", QUICK, "--prl", str(PRL), "--output", str(output)]
-    task = reproduce.load_task(reproduce.parse_arguments(words))
+    task = task_of(*words)
     ppo, workers, _ = task.studies
     once = replace(workers, amounts={QUICK: workers.amounts[QUICK] | {"grid_launches": 1}})
     profile = replace(task.profile, calibration_rounds=1)
     small = replace(task, profile=profile, studies=(ppo, once), only=("workers.grid_sac",), deadline=math.inf)
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(reproduce, "load_task", lambda _: small)
-        patch.setattr(reproduce, "stop_by_signals", lambda: None)
-        return reproduce.main(words)
+        return status_of(*words)
 
 
 @pytest.fixture(scope="module")
@@ -238,10 +239,21 @@ def test_a_platform_excuses_other_digests_but_not_modes_that_disagree(measured, 
     records = with_other_digests(measured, tmp_path / "other", "another simulator")
     check = check_digests(records)
     assert check.passed and not check.matched
-    assert any("another simulator" in remark for remark in check.remarks)
+    assert list(check.excused) == ["another simulator"]
     (path,) = records.glob("workers.grid_sac-mpi-[0-9]*")
     path.write_text(json.dumps(json.loads(path.read_text()) | {"parameters_digest": "4567"}))
     assert [mismatch.digest for mismatch in check_digests(records).differing] == ["4567"]
+
+
+def test_a_synchronisation_method_that_python_does_not_know_has_a_digest_of_its_own():
+    serial = next(options for options in STORED["digests"] if "--agreement" not in options).split()
+    words = ["train", *serial, "--collect", "threads", "--workers", "8", "--agreement", "diloco"]
+    expected = ExpectedDigests(model_build())
+    assert expected.of(words[:-2])["digest"] and not expected_digests.serial_equivalent(words)
+    for schedule in ([], ["--schedule", "lock-step"]):
+        entry = expected.of([*words, *schedule])
+        assert "--agreement diloco" in entry["serial"] and not entry["digest"]
+    assert not expected.of([*words, "--schedule", "free-running"])
 
 
 def test_a_run_without_a_stored_digest_is_never_excused():
@@ -259,7 +271,7 @@ def with_a_failure(measured, folder):
 
 
 def test_a_run_that_ended_with_an_error_shows_in_the_last_line_and_among_machines(measured, tmp_path, capsys):
-    assert report.write_report(with_a_failure(measured, tmp_path), tmp_path).splitlines()[-1].startswith("FAILED")
+    assert write_report(with_a_failure(measured, tmp_path), tmp_path).splitlines()[-1].startswith("FAILED")
     assert report.main([str(tmp_path), str(REFERENCE), "--output", str(tmp_path)]) == 0
     assert capsys.readouterr().out.count("FAILED") == 1
 
@@ -274,7 +286,7 @@ def test_damaged_digests_are_named(tmp_path, monkeypatch, text):
 
 @pytest.mark.parametrize("key", ["serial", "digest", "may_differ"])
 def test_a_plan_with_an_incomplete_expectation_is_named(tmp_path, capsys, key):
-    with report.unpacked(REFERENCE) as records:
+    with unpacked(REFERENCE) as records:
         path = shutil.copytree(records, tmp_path / "records") / "plan.json"
     plan = read_json(path, "plan")
     del plan["runs"][0]["expected"][key]
@@ -283,42 +295,9 @@ def test_a_plan_with_an_incomplete_expectation_is_named(tmp_path, capsys, key):
     assert "plan.json" in capsys.readouterr().err
 
 
-def test_a_damaged_reference_does_not_cost_the_page(measured, tmp_path, monkeypatch):
-    monkeypatch.setattr(quick, "REFERENCE", tmp_path / "torn.tar.xz")
-    quick.REFERENCE.write_bytes(REFERENCE.read_bytes()[:1000])
-    report.write_report(measured, tmp_path)
-    assert [path.name for path in tmp_path.glob("tables/report/*grid.csv")] == ["grid.csv"]
-
-
-def test_a_very_wide_interval_does_not_set_the_figures_scale(monkeypatch):
-    drawings = []
-    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda drawing, *_, **__: drawings.append(drawing))
-    wide = Measured(1.5, 0.001, 450.0, 2)
-    grid.grids_figure("grid", {"this run": grid.Grid(2, {"task": wide}, {"threads": {"task": wide}})})
-    assert 1.5 < drawings[0].axes[0].get_xlim()[1] < 3
-
-
-@pytest.mark.parametrize(("value", "updates", "flagged"), [(1.9, 100, False), (2.1, 100, True), (1.9, 200, True)])
-def test_a_speedup_above_its_bound_or_with_other_work_is_named(value, updates, flagged):
-    runs = {
-        cell: {1: {"counts": {"updates": count, "environment_steps": 1000}}}
-        for cell, count in (("serial", 100), ("threads", updates))
-    }
-    speedup = Measured(value, 1.5, 2.5, 6, cells=("threads", "serial"), bound=2.0)
-    measured = grid.Grid(2, {"task": speedup}, {"threads": {"task": speedup}})
-    assert bool(grid.grid_caveats(measured, SimpleNamespace(runs=runs))) == flagged
-
-
-def test_the_page_has_only_rows_that_were_measured_and_no_verdicts(measured):
-    page = (measured / "report.md").read_text()
-    rows = [line for line in page.splitlines() if line.startswith("| ") and not line.startswith("| GPU |")]
-    assert rows and not any("not run" in row or "verdict" in row or "reported" in row for row in rows)
-    assert not (measured / "verdicts.json").exists() and not (measured / "studies").exists()
-
-
 def test_the_packed_run_gives_the_same_tables_and_estimates(measured, tmp_path):
     assert report.main([str(measured / packing.FILE_NAME), "--output", str(tmp_path)]) == 0
-    assert (tmp_path / "tables/report/grid.csv").read_text() == (measured / "tables/report/grid.csv").read_text()
+    assert (tmp_path / "tables/grid/grid_speedups.csv").read_text() == (measured / "tables/grid/grid_speedups.csv").read_text()
     estimates = [json.loads((folder / "estimates.json").read_text())["estimates"] for folder in (tmp_path, measured)]
     assert estimates[0] and estimates[0] == estimates[1]
 
@@ -342,11 +321,11 @@ def test_packing_removes_host_names_user_names_and_paths(measured, tmp_path):
 
 
 def test_a_quick_run_and_another_profile_do_not_replace_each_other(measured, tmp_path, capsys):
-    assert reproduce.main(["--profile", "smoke", "--prl", str(PRL), "--output", str(measured), "--dry-run"]) == 2
+    assert status_of("--profile", "smoke", "--prl", str(PRL), "--output", str(measured), "--dry-run") == 2
     (tmp_path / "records").mkdir()
     plan = {"kind": "plan", "schema_version": 1, "profile": {"name": "default"}}
     (tmp_path / "records/plan.json").write_text(json.dumps(plan))
-    assert reproduce.main(["--profile", QUICK, "--prl", str(PRL), "--output", str(tmp_path), "--dry-run"]) == 2
+    assert status_of("--profile", QUICK, "--prl", str(PRL), "--output", str(tmp_path), "--dry-run") == 2
     assert capsys.readouterr().err.count("--output") == 2
 
 
@@ -354,39 +333,22 @@ def test_a_quick_run_and_another_profile_do_not_replace_each_other(measured, tmp
 def test_each_stored_machine_is_small_anonymous_and_reproduced(archive):
     assert archive.stat().st_size <= 300e3
     assert_has_no_paths(lzma.decompress(archive.read_bytes()).decode())
-    with report.unpacked(archive) as records:
+    with unpacked(archive) as records:
         check = check_digests(records)
     assert check.matched and not check.differing
-
-
-def test_the_references_timings_stand_beside_every_table_of_timings(tmp_path):
-    later = changed_copy(tmp_path / "records", "wait.serial", lambda record: record.update(started_at=2e9))
-    with formatted_intervals() as formatted:
-        printed = report.write_report(Path(later), tmp_path)
-    assert max(len(line) for line in printed.splitlines() if str(tmp_path) not in line) <= 100
-    estimates = json.loads((tmp_path / "estimates.json").read_text())
-    for page in ("report.md", "grid.md"):
-        assert untraced((tmp_path / page).read_text(), formatted, estimates) == []
-    tables = tmp_path / "tables/report"
-    assert (tables / "grid.csv").read_text() == (tables / "reference_grid.csv").read_text()
-    for name, quantity in (("speedup", "speedup"), ("scaling", "speedup"), ("communication", "ms")):
-        with (tables / f"{name}.csv").open() as file:
-            last = list(csv.DictReader(file))[-1]
-        assert float(last[f"{quantity}, reported"]) > 0
-        assert float(last[f"{quantity}, reference"]) == float(last[f"{quantity}, prl"])
 
 
 def test_packed_runs_are_compared_as_machines(measured, tmp_path):
     laptop = shutil.copy(measured / packing.FILE_NAME, tmp_path / "laptop.tar.xz")
     assert report.main([str(laptop), str(REFERENCE), "--output", str(tmp_path)]) == 0
     tables = tmp_path / "tables/machines"
-    assert (tables / "grid.laptop.csv").read_text() == (measured / "tables/report/grid.csv").read_text()
+    assert (tables / "grid.laptop.csv").read_text() == (measured / "tables/grid/grid_speedups.csv").read_text()
     assert len(list(tables.glob("grid.*.csv"))) == 2 and (tmp_path / "figures/machines.svg").is_file()
 
 
 def changed_copy(folder, cell, change):
     """The reference run, with `change` applied to each record of one configuration."""
-    with report.unpacked(REFERENCE) as records:
+    with unpacked(REFERENCE) as records:
         shutil.copytree(records, folder)
     for path in folder.glob(f"{cell}.*.json"):
         record = json.loads(path.read_text())
@@ -417,16 +379,3 @@ def test_a_strict_difference_of_the_grid_alone_goes_by_its_check(measured, tmp_p
 
 def test_a_run_without_any_result_does_not_pass():
     assert not DigestCheck().passed
-
-
-def test_a_stored_grid_alone_has_its_amendments_and_figures_that_fit_a_phone(tmp_path):
-    with report.unpacked(ROOT / "tests/stored/5e01ed61/quick.tar.xz") as records:
-        assert reference.main(["--records", str(records), "--output", str(tmp_path / "records"), "--only=workers"]) == 0
-    report.write_report(tmp_path, tmp_path)
-    page = (tmp_path / "report.md").read_text()
-    amended = [entry["earlier"] for entry in amendment_entries() if "workers.grid" in entry.get("of", ())]
-    assert amended and all(earlier in page for earlier in amended)
-    for name in ("grid", "losses"):
-        points = float(re.search(r'width="([\d.]+)pt', (tmp_path / f"figures/{name}.svg").read_text())[1])
-        # The page leaves a figure 370 of 390 pixels, so a label of 9 points gets at least 9 pixels.
-        assert f"figures/{name}.svg" in page and points <= 370

@@ -15,16 +15,20 @@ from pathlib import Path
 
 import pytest
 from patience import HANG_SECONDS, PATIENCE_SECONDS, Patience, eventually
+from prl.study.planning.task import Costs
 from program import ROOT
 from small_task import FAKE_RUNNER, FEW_CELLS, FinishedChild, small_task
 
 from prl.study.running.execution import Execution
 from prl.study.running.progress import Progress
-from prl.study.reproduce import Costs, estimates, execute, failed_cells, main, report
+from prl.study.costs.measuring import calibration_runs
+from prl.study.plan_text import announce
+from prl.study.reproduce import run_task
+from small_task import status_of
 from prl.report.records import load_records
 from prl.launcher import processes_of_session
 
-OPTIMUM_MISSING = "pendulum_optimum is not built"
+OPTIMUM = {"grid": 3}
 
 
 @pytest.fixture
@@ -43,9 +47,7 @@ def calls(log: Path) -> list[str]:
 
 
 def run(output: Path, **profile: object) -> dict[str, str]:
-    """Failures of a small task, that of the program which the stand-in lacks left out."""
-    failures = execute(small_task(output, FEW_CELLS, **profile))
-    return {record: reason for record, reason in failures.items() if reason != OPTIMUM_MISSING}
+    return run_task(small_task(output, FEW_CELLS, **profile))
 
 
 def test_second_call_repeats_nothing_and_a_lost_record_is_made_again(tmp_path: Path, log: Path) -> None:
@@ -88,45 +90,42 @@ def test_torn_record_is_named_and_made_again(tmp_path: Path, log: Path, capsys: 
     assert json.loads(torn.read_text(encoding="utf-8"))["kind"] == "train"
 
 
-def test_torn_answer_of_the_optimum_is_named_and_replaced(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_torn_answer_of_the_optimum_is_replaced(tmp_path: Path) -> None:
     program = tmp_path / "pendulum_optimum"
     answer = '{"kind": "pendulum_optimum", "schema_version": 1}'
     program.write_text(f"#!/bin/sh\nfor last; do :; done\necho '{answer}' > \"$last\"\n", encoding="utf-8")
     program.chmod(0o755)
-    task = replace(small_task(tmp_path / "results", FEW_CELLS), optimum_program=program)
-    assert execute(task) == {}
-    task.optimum_record().write_text(answer[:20], encoding="utf-8")
-    assert execute(task) == {}
-    assert task.optimum_record().name in capsys.readouterr().err
+    (tmp_path / "prl").symlink_to(FAKE_RUNNER)
+    task = small_task(tmp_path / "results", FEW_CELLS[:1], optimum=OPTIMUM)
+    task = replace(task, build=replace(task.build, program=tmp_path / "prl"))
+    assert run_task(task) == {} and not task.due_optimum()
+    (task.records / task.optimum_name).write_text(answer[:20], encoding="utf-8")
+    assert run_task(task) == {}
     assert load_records(task.records).optimum is not None
 
 
 def test_changed_source_of_the_optimum_makes_its_answer_stale(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    task = small_task(tmp_path / "results", FEW_CELLS)
+    task = small_task(tmp_path / "results", FEW_CELLS, optimum=OPTIMUM)
     source = tmp_path / "experiments" / "programs" / "pendulum_rollouts.hpp"
     source.parent.mkdir(parents=True)
-    monkeypatch.setattr("prl.study.running.optimum.ROOT", tmp_path)
+    monkeypatch.setattr("prl.study.running.optimum.SUITE", tmp_path)
     names = set()
     for text in ("1", "2"):
         source.write_text(text, encoding="utf-8")
-        names.add(task.optimum_record().name)
+        names.add(task.optimum_name)
     assert len(names) == 2
 
 
 def test_failed_run_is_reported_once_and_its_rows_say_why(tmp_path: Path, log: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     output = tmp_path / "results"
     monkeypatch.setenv("FAKE_PRL_FAIL", "mpi")
-    task = small_task(output, (*FEW_CELLS, "learning."), launches=2)
-    failures = execute(task)
-    report(task)
+    task = small_task(output, FEW_CELLS, launches=2)
+    failures = run_task(task)
     tried = [line for line in calls(log) if "--collect mpi" in line]
     cells = {re.sub(r"--seed \d+|--record \S+", "", line) for line in tried}
     assert len(tried) == len(cells)  # one launch a cell, not all
-    assert failed_cells(failures)["wait.mpi-4"] == "mpirun is not on PATH: install openmpi-bin (exit status 1)"
-    assert any("mpirun is not on PATH: install openmpi-bin (exit status 1)" in reason for reason in failures.values())
-    text = (output / "studies" / "ppo.md").read_text(encoding="utf-8")
-    assert "mpirun is not on PATH: install openmpi-bin" in text
-    assert "wait.mpi-4" in load_records(output / "records").missing
+    assert failures["wait.mpi-4"] == "mpirun is not on PATH: install openmpi-bin (exit status 1)"
+    assert "mpirun is not on PATH" in load_records(output / "records").missing["wait.mpi-4"]
 
 
 def test_what_failed_is_tried_again(tmp_path: Path, log: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -137,39 +136,36 @@ def test_what_failed_is_tried_again(tmp_path: Path, log: Path, monkeypatch: pyte
     monkeypatch.delenv("FAKE_PRL_FAIL")
     assert run(output) == {}
     assert {line.partition(" --workers")[0].rpartition(" ")[2] for line in calls(log)} == {"mpi"}
-    plan = load_records(output / "records").plan
-    assert plan["failures"].keys() <= {plan["optimum"]}
+    assert not load_records(output / "records").plan["failures"]
 
 
 def test_a_failure_is_named_and_is_the_exit_status(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    task = small_task(tmp_path / "results", FEW_CELLS[:3], launches=1)
+    task = small_task(tmp_path / "results", FEW_CELLS[:3], launches=1, optimum=OPTIMUM)
     monkeypatch.setattr("prl.study.reproduce.load_task", lambda _: task)
-    monkeypatch.setattr("prl.study.reproduce.report", lambda *_, **__: None)
+    monkeypatch.setattr("prl.study.reproduce.write_report", lambda *_, **__: "")
     monkeypatch.setattr("prl.study.running.execution.RUN_LIMIT", 1.0)  # other tests keep the machine busy
-    assert main([]) == 1
-    assert capsys.readouterr().err == f"reproduce: pendulum_optimum failed: {OPTIMUM_MISSING}\n"
+    assert status_of() == 1
+    assert capsys.readouterr().err == "prl: pendulum_optimum failed: pendulum_optimum is not built\n"
 
 
 def test_a_record_of_a_runner_that_was_rebuilt_meanwhile_is_refused(tmp_path: Path) -> None:
     task = small_task(tmp_path / "results", FEW_CELLS)
     before = replace(task.build, build={**task.build.build, "source_digest": "6" * 16})
     with pytest.raises(ValueError, match="comes from another build"):
-        execute(replace(task, build=before))
+        run_task(replace(task, build=before))
 
 
 def test_seconds_left_are_of_due_runs_which_share_the_cores(tmp_path: Path) -> None:
     task = small_task(tmp_path / "results", FEW_CELLS)
-    curves = next(stage for stage in task.stages(Costs()) if stage.title == "learning curves")
-    first, second = curves.runs[:2]
-    left = estimates(task, [curves], {second.record})
-    assert left.pop(task.optimum_record().name)
-    assert left == {second.record: ("learning curves", second.estimate_seconds / 2)} and first.record != second.record
+    curves = next(stage for stage in task.stages(Costs()) if stage.group == "learning")
+    due = curves.runs[1]
+    assert announce(task, [curves], {due.record}, Costs()).seconds_left() == due.estimate_seconds / 2
 
 
 def test_a_run_has_twenty_times_its_estimate_and_three_minutes_at_least(tmp_path: Path) -> None:
-    run = small_task(tmp_path, FEW_CELLS).calibration_run()
+    run = calibration_runs(small_task(tmp_path, FEW_CELLS))["document"]
     assert [Execution._timeout(replace(run, estimate_seconds=seconds)) for seconds in (1.0, 60.0)] == [180.0, 1200.0]
 
 
@@ -191,11 +187,11 @@ def test_runs_side_by_side_are_as_many_as_slots_and_share_the_machine(tmp_path: 
 
     monkeypatch.setattr("prl.study.running.execution.Child", Child)
     task = small_task(tmp_path / "results", FEW_CELLS, learning_seeds=5)
-    curves = next(stage for stage in task.stages(Costs()) if stage.title == "learning curves")
+    curves = next(stage for stage in task.stages(Costs()) if stage.group == "learning")
     execution, due = Execution(task.build, task.records), {run.record for run in curves.runs}
     execution.prepare()
     progress = Progress({record: ("curves", 1.0) for record in (*due, "later")})
-    execution.run_stage(curves, due, progress)
+    execution.run_stages([curves], due, progress)
     assert max(at_once) == curves.slots == 2
     assert progress.seconds_left() == 4.0 / 2
 
@@ -209,17 +205,7 @@ def test_interleaving_is_what_runs(tmp_path: Path, log: Path) -> None:
 
 
 def command(output: Path) -> list[str]:
-    return [
-        sys.executable,
-        "-m",
-        "prl.study.reproduce",
-        "--profile",
-        "smoke",
-        "--prl",
-        str(FAKE_RUNNER),
-        "--output",
-        str(output),
-    ]
+    return [sys.executable, "-m", "prl", "reproduce", "--profile=smoke", f"--prl={FAKE_RUNNER}", f"--output={output}"]
 
 
 @pytest.fixture
@@ -263,7 +249,7 @@ def test_ctrl_c_ends_it_and_all_that_it_started(hanging: subprocess.Popen[str], 
 
 def test_two_at_once_are_refused(hanging: subprocess.Popen[str], tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     session_of_runner(hanging.pid)
-    assert main(["--profile", "smoke", "--prl", str(FAKE_RUNNER), "--output", str(tmp_path / "results")]) == 2
+    assert status_of("--profile", "smoke", "--prl", str(FAKE_RUNNER), "--output", str(tmp_path / "results")) == 2
     assert "another reproduce works on" in capsys.readouterr().err
 
 
@@ -276,14 +262,14 @@ def test_two_at_once_are_refused(hanging: subprocess.Popen[str], tmp_path: Path,
     ],
 )
 def test_bad_input_is_one_line(arguments: list[str], says: str, capsys: pytest.CaptureFixture[str]) -> None:
-    assert main(arguments) == 2
+    assert status_of(*arguments) == 2
     errors = capsys.readouterr().err
     assert says in errors and errors.count("\n") == 1
 
 
 def test_dry_run_starts_nothing(tmp_path: Path, log: Path, capsys: pytest.CaptureFixture[str]) -> None:
     output = tmp_path / "results"
-    assert main(["--profile", "default", "--prl", str(FAKE_RUNNER), "--output", str(output), "--dry-run"]) == 0
+    assert status_of("--profile", "default", "--prl", str(FAKE_RUNNER), "--output", str(output), "--dry-run") == 0
     assert calls(log) == [] and not output.exists()
     output_text = capsys.readouterr().out
     assert "up to date" in output_text
@@ -296,17 +282,17 @@ def test_dry_run_knows_what_is_up_to_date(
 ) -> None:
     task = small_task(tmp_path / "results", FEW_CELLS[:3], launches=1)
     monkeypatch.setattr("prl.study.reproduce.load_task", lambda _: task)
-    execute(task)
+    run_task(task)
     capsys.readouterr()
-    assert main(["--dry-run"]) == 0
+    assert status_of("--dry-run") == 0
     said = capsys.readouterr().out
     assert "3 runs, 3 up to date" in said and " train " not in said
 
 
 def test_only_the_named_studies_are_run(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     words = ["--profile", "smoke", "--prl", str(FAKE_RUNNER), "--output", str(tmp_path), "--dry-run", "--only"]
-    assert main([*words, "real_workloads.pendulum"]) == 0
+    assert status_of(*words, "gossip.mixing") == 0
     commands = [line for line in capsys.readouterr().out.splitlines() if "--seed" in line]
-    assert {command.split()[0].partition("-")[0] for command in commands} == {"real_workloads.pendulum", "workers.control"}
-    assert main([*words, "real"]) == 2
-    assert "real_workloads" in capsys.readouterr().err
+    assert {command.split()[0].partition("-")[0] for command in commands} == {"gossip.mixing", "workers.control"}
+    assert status_of(*words, "gosip") == 2
+    assert "gossip" in capsys.readouterr().err

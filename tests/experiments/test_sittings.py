@@ -44,8 +44,8 @@ def call(tmp_path, monkeypatch):
 
         monkeypatch.setattr(execution, "Child", Child)
         monkeypatch.setattr(execution, "time", SimpleNamespace(monotonic=lambda: seconds * len(commands)))
-        study = load_study(Path("mine.toml"), outside=True, source=text)
-        reproduce.execute(replace(task, studies=(study,), deadline=budget))
+        study = load_study(Path("mine.toml"), source=text)
+        reproduce.run_task(replace(task, studies=(study,), deadline=budget))
         passes = [[], []]
         for run in json.loads((task.records / "plan.json").read_text())["runs"]:
             if (path := task.records / run["record"]).exists():

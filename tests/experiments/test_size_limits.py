@@ -3,20 +3,18 @@
 from pathlib import Path
 
 import pytest
-from prl.report.estimates.declared import declarations
 
-from prl.study.planning.study import load_study, stored_tables
+from prl.study.planning.study import load_study, stored_study
 
 STUDY = "groups.g.cells.serial = {}\n"
 TABLE = '[[table]]\nid = "t"\ntitle = ""\ncell = "g-serial"\ncolumns = [{ heading = "n", shows = "runs" }]\n'
 COMPARISON = '[[comparison]]\nid = "c{a}-{b}"\nquantity = "steps_per_second"\nsubjects = "g-serial"\n'
 LIST = list(range(1000))
 CUBE = f"{{ a = {LIST}, b = {LIST}, c = {LIST} }}"
-EXPERIMENT = f'[[experiment]]\nid = "e"\nquantity = ""\nline = ""\nsetting = ""\nparameters.p = {LIST}\n'
 TOO_LARGE = {
     "combined rows": (f"{TABLE}rows = {CUBE}", "rows"),
     "repeated table": (f"{TABLE}rows.a = {LIST}\nfor_each = {[{}] * 1000}", "for_each"),
-    "repeated parameter": (f'{EXPERIMENT}{TABLE}experiment = "e"\nrows = {["p"] * 1000}', "rows"),
+    "repeated parameter": (f'parameters.p = {LIST}\n{TABLE}rows = {["p"] * 1000}', "rows"),
     "two tables": (f"{TABLE}rows = [{{}}]\n{TABLE}rows = {{ a = {LIST}, b = {LIST[:100]} }}", "rows"),
     "repeated comparison": (f"{COMPARISON}for_each = {CUBE}", "for_each"),
     "two comparisons": (f"{COMPARISON}{COMPARISON}for_each = {{ a = {LIST}, b = {LIST[:20]} }}", "for_each"),
@@ -26,12 +24,9 @@ TOO_LARGE = {
 @pytest.mark.parametrize(("text", "key"), TOO_LARGE.values(), ids=TOO_LARGE)
 def test_too_many_combinations_are_refused_with_their_key(text, key):
     with pytest.raises(ValueError, match=f"more than.*'{key}'"):
-        load_study(Path("mine.toml"), outside=True, source=STUDY + text)
+        load_study(Path("mine.toml"), source=STUDY + text)
 
 
 def test_the_limits_hold_for_a_stored_study_too():
     with pytest.raises(ValueError, match="'rows'"):
-        stored_tables("mine", f"{STUDY}{TABLE}rows = {CUBE}")
-    stored = {"id": "c", "quantity": "steps_per_second", "subjects": "a", "for_each": dict.fromkeys("abc", LIST)}
-    with pytest.raises(ValueError, match="'for_each'"):
-        declarations({"comparisons": [stored]})
+        stored_study("mine", f"{STUDY}{TABLE}rows = {CUBE}")

@@ -5,13 +5,10 @@ from dataclasses import replace
 
 import pytest
 import synthetic
-from plots.pages.stale import stale_text
-from plots.verdicts.material import gather
 from small_task import FinishedChild, small_task
 
 from prl.report.records import load_records
-from prl.study.reproduce import execute
-from tools import reference
+from prl.study.reproduce import run_task
 
 WAIT = {"wait.serial", "wait.mpi-2"}
 BITS = {"bits.serial", "bits.threads-4"}
@@ -32,7 +29,7 @@ def measure(tmp_path, monkeypatch):
         monkeypatch.setattr("prl.study.running.execution.Child", Child)
         monkeypatch.setattr(synthetic, "BUILD", synthetic.BUILD | {"commit": commit, "source_digest": commit})
         task = small_task(tmp_path, sorted(cells), **profile)
-        execute(replace(task, build=replace(task.build, build=synthetic.BUILD), only=only))
+        run_task(replace(task, build=replace(task.build, build=synthetic.BUILD), only=only))
         return load_records(tmp_path)
 
     return run
@@ -44,7 +41,7 @@ def commits(records, cells):
 
 def test_groups_keep_their_records_through_several_changes_until_each_is_replaced(measure, tmp_path):
     first = measure("aaa", launches=3)
-    assert first.stale == {} and stale_text(first) == ""
+    assert first.stale == {}
     second = measure("bbb", "ppo.bits", cells=WAIT | BITS | {"wait.mpi-4"}, seed_offset=500)
     assert second.stale.keys() == WAIT and commits(second, BITS) == {"bbb"}
     assert second.plan["cells"] == first.plan["cells"]
@@ -52,12 +49,6 @@ def test_groups_keep_their_records_through_several_changes_until_each_is_replace
         later = measure(commit, "ppo.busy", seed_offset=600)
         assert later.runs == second.runs and later.calibration == first.calibration
         assert "aaa" in later.stale["wait.serial"] and "bbb" in later.stale["bits.serial"]
-    assert all(word in stale_text(later, "ppo") for word in ("ppo.wait", "aaa", "ppo.bits", "bbb"))
-    assert stale_text(later, "gossip") == ""
-
-    assert reference.main(["--records", str(tmp_path / "records"), "--output", str(tmp_path / "kept")]) == 0
-    assert load_records(tmp_path / "kept") == later
-    assert (tmp_path / "kept" / first.calibration["record"]).is_file()
 
     assert measure("ddd").stale == {}
     left = [json.loads(path.read_text()) for path in tmp_path.glob("records/*-*.json")]
@@ -111,12 +102,3 @@ def test_a_record_with_a_wrong_type_is_measured_again(measure, tmp_path):
         for key in ("sitting", "started_at", "other_load", "steal"):
             runs["wait.serial"][1].pop(key, None)
     assert again == first.runs
-
-
-def test_claims_that_rest_on_stale_records_are_not_tested(measure, tmp_path, monkeypatch):
-    monkeypatch.setattr("plots.verdicts.material.tested_claims", lambda experiments, _, read: set(experiments))
-    cells = {"learning.", "bits.", "reinforce."}
-    measure("aaa", cells=cells)
-    before = gather(tmp_path).tested
-    measure("bbb", "reinforce", cells=cells)
-    assert set() < gather(tmp_path).tested == {name for name in before if name.startswith("D0")} < before

@@ -3,7 +3,7 @@
 import json
 import shutil
 
-from plots.pages.quick import REFERENCE
+from program import ROOT
 
 from prl.report.records.archive import unpacked
 from prl.study.running.digest_check import check_digests
@@ -11,7 +11,7 @@ from prl.study.running.freshness import read_json
 
 
 def test_records_of_an_earlier_build_count_as_unchecked(tmp_path):
-    with unpacked(REFERENCE) as stored:
+    with unpacked(ROOT / "tests/stored/5e01ed61/quick.tar.xz") as stored:
         records = shutil.copytree(stored, tmp_path / "records")
     before = check_digests(records)
     plan = read_json(records / "plan.json", "plan")

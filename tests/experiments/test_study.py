@@ -9,26 +9,23 @@ from pathlib import Path
 
 import pytest
 import synthetic
+from prl.study.planning.configuration import Configuration
 from program import ROOT
 
 from prl.study.planning import study
 from prl.study.machine.build import Build
 from prl.study.costs.calibration import StepCosts
-from prl.study.definitions import Experiment
 from prl.study.documents import load_documents
 from prl.study.running.execution import Execution
 from prl.study.planning.profile import load_profile, profile_names
 from prl.study.planning.quick import studies_of_profile
-from prl.study.planning.study import Study, StudyCell, load_studies, load_study
-from plots.pages.section import section_blocks
+from prl.study.planning.study import Study, load_studies, load_study
 from prl.report.records import RecordSet
-from plots.render.blocks import Block, Paragraph
-from plots import claims_of
 
 EXAMPLE = """
 title = "An example"
 order = 10
-tables = ["D9.table"]
+profile_seeds = true
 
 [profiles.smoke]
 seeds = 1
@@ -43,6 +40,7 @@ launches = 3
 title = "example, learning"
 replicates = "seeds"
 seconds = 2.0
+timed = false
 options = { algorithm = "ppo", steps = "1000", envs = "16" }
 [groups.learning.cells]
 plain = {}
@@ -51,20 +49,12 @@ free = { collect = "threads", schedule = "free-running", seconds = 4.0, replicat
 [groups.others]
 title = "example, others"
 replicates = "launches"
-timed = true
 seconds = 1.0
 program = ["python", "-m", "experiments.example"]
 record_kind = "example"
-sources = ["experiments/s*"]  # folders, too
+sources = ["experiments/s*"]
 [groups.others.cells]
 link = { bandwidth = "100" }
-
-[[experiment]]
-id = "D9.c1"
-quantity = "something"
-line = "above 1"
-setting = "as it is"
-parameters = { line = 1.0 }
 """
 MATRIX = [
     {"algorithm": "ppo", "collect": collect, "inference": "workers", "agreement": "none", "schedule": schedule}
@@ -85,7 +75,7 @@ def build(refused: str = "") -> Build:
     return Build(Path("build/prl"), synthetic.BUILD, synthetic.MACHINE, cells)
 
 
-def cell_named(example: Study, name: str) -> StudyCell:
+def cell_named(example: Study, name: str) -> Configuration:
     return next(cell for cell in example.cells if cell.name == name)
 
 
@@ -119,10 +109,11 @@ def test_refused_cells_are_left_out_with_the_reason_of_the_runner(example: Study
     assert example.plan(build())["unavailable"] == {}
 
 
-def test_other_programs_say_themselves_why_they_cannot_be_run(example: Study, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(study, "why", lambda _build, options: f"no link of {options['bandwidth']}", raising=False)
-    cell = replace(cell_named(example, "example.others-link"), unavailable="prl.study.planning.study:why")
-    assert cell.reason_unavailable(build()) == "no link of 100"
+def test_a_function_beside_the_study_says_why_a_cell_cannot_be_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sys, "path", list(sys.path))
+    (tmp_path / "own_link.py").write_text("def why(build, options): return 'no link of ' + options['bandwidth']")
+    text = EXAMPLE.replace("record_kind", 'unavailable = "own_link:why"\nrecord_kind')
+    assert load_study(tmp_path / "mine.toml", source=text).reasons(build()) == {"mine.others-link": "no link of 100"}
 
 
 def test_programs_are_told_where_the_runner_and_the_record_are(example: Study, tmp_path: Path) -> None:
@@ -132,17 +123,16 @@ def test_programs_are_told_where_the_runner_and_the_record_are(example: Study, t
     assert words[:5] == [sys.executable, "-m", "experiments.example", "--prl", "build/prl"]
     assert words[5:9] == ["--bandwidth", "100", "--seed", "1"]
     assert words[9] == "--record" and words[10].endswith(run.record)
-    beside = replace(run, program=("skeleton", "ring"))
+    beside = replace(run, cell=replace(run.cell, program=("skeleton", "ring")))
     assert execution.command(beside)[:2] == ["build/skeleton", "ring"]
-    command_of_runner = replace(run, program=("prl", "tune"))
+    command_of_runner = replace(run, cell=replace(run.cell, program=("prl", "tune")))
     assert execution.command(command_of_runner)[:2] == ["build/prl", "tune"]
 
 
-def test_a_changed_source_makes_the_records_stale(example: Study, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_changed_source_makes_the_records_stale(example: Study, tmp_path: Path) -> None:
     (tmp_path / "experiments").mkdir()
     source = tmp_path / "experiments" / "script.py"
     source.write_text("1", encoding="utf-8")
-    monkeypatch.setattr(study, "ROOT", tmp_path)
     before = example.stages(load_profile("smoke"), build(), StepCosts())
     source.write_text("2", encoding="utf-8")
     after = example.stages(load_profile("smoke"), build(), StepCosts())
@@ -164,18 +154,12 @@ def test_another_program_makes_the_records_stale(example: Study) -> None:
         ("gossip", "experiments/programs/gossip_mixing.cpp"),
         ("hosts", "experiments/hosts/delay_relay.cpp"),
         ("hosts", "experiments/hosts/exchange_seconds.cpp"),
-        ("simulated_scaling", "experiments/simulation/skeleton.cpp"),
     ],
 )
 def test_programs_that_the_digest_of_the_build_leaves_out_are_sources(name: str, source: str) -> None:
     own = next(study for study in STUDIES if study.name == name)
     assert (ROOT / source).is_file()
     assert any(ROOT / source in ROOT.glob(pattern) for cell in own.cells for pattern in cell.sources)
-
-
-def test_lines_are_stated_with_the_cells(example: Study) -> None:
-    stated = example.experiment("D9.c1")
-    assert (stated.line, stated.parameters) == ("above 1", {"line": 1.0})
 
 
 STUDIES = load_studies()
@@ -190,16 +174,5 @@ def test_every_study_runs_in_every_profile(own: Study) -> None:
             assert isinstance(cell.replicates, int) or cell.replicates in own.amounts[profile], cell.name
     names = [cell.name for cell in own.cells]
     assert len(set(names)) == len(names)
-
-
-@pytest.mark.parametrize("own", STUDIES, ids=lambda own: own.name)
-def test_a_study_without_records_says_so(own: Study) -> None:
-    def stated(experiment: Experiment) -> Block:
-        return Paragraph(experiment.id)
-
-    plan = {**own.plan(Build(Path("prl"), synthetic.BUILD, synthetic.MACHINE, ())), "machine": synthetic.MACHINE}
-    missing = {cell.name: "no record yet" for cell in own.cells}
-    nothing = RecordSet(plan=plan, calibration={}, runs={}, missing=missing, optimum=None)
-    section_blocks(own, load_documents(), nothing, stated)
-    for claim in claims_of(own, load_documents(), nothing):
-        assert claim.verdict.kind.value == "not run", claim.id
+    runs = [run for stage in own.stages(load_profile("default"), build(), StepCosts()) for run in stage.runs]
+    assert len({run.record for run in runs}) == len(runs)

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+from small_task import status_of
 from program import PRL, ROOT
 
 from prl.study import reproduce
@@ -37,7 +38,7 @@ def rows_in(folder: Path) -> list[dict[str, str]]:
 def tune(folder: Path, text: str) -> int:
     (folder / "mine.toml").write_text(text)
     words = ["--study", folder / "mine.toml", "--output", folder, "--prl", PRL, "--tune-learning-rates"]
-    return reproduce.main(list(map(str, words)))
+    return status_of(*words)
 
 
 @pytest.mark.parametrize("optimum", RATES)

@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pytest
 from patience import HANG_SECONDS, eventually
+from small_task import status_of
+from small_task import task_of
 from program import PRL, ROOT
 
 from prl.launcher import processes_of_session
@@ -140,12 +142,11 @@ turn_rounds = 1
 replicates = 3
 cells = { serial = {}, threads = { collect = "threads", workers = 2 } }
 """)
-    monkeypatch.setattr(reproduce, "stop_by_signals", lambda: None)
     words = ["--study", str(tmp_path / "mine.toml"), "--prl", str(PRL), "--output", str(tmp_path / "out")]
-    assert not reproduce.execute(reproduce.load_task(reproduce.parse_arguments(words)))
+    assert not reproduce.run_task(task_of(*words))
     before = {path: path.read_text() for path in tmp_path.glob("out/records/mine.*")}
     next(path for path in before if "threads.2-" in path.name).unlink()
-    assert reproduce.main(words) == 0
+    assert status_of(*words) == 0
     for path, text in before.items():
         assert (path.read_text() != text) == (".2-" in path.name)
         assert json.loads(path.read_text())["turns"]["count"] == 2

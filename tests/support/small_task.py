@@ -1,55 +1,52 @@
-"""Small tasks for the stand-in runner: few cells, everything else as in a real one."""
+"""Small tasks for the stand-in runner, and `prl reproduce` in the process of a test."""
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import cache
 from pathlib import Path
 from typing import Any
-from unittest import mock
 
 import fake_prl
 
-from prl.study.running import optimum
+from prl.errors import Error
+from prl.study import reproduce
+from prl.study.command_line import parse_arguments
 from prl.study.machine.build import describe_build
-from prl.study.definitions import REGIMES
-from prl.study.planning.profile import Profile, load_profile
-from prl.study.reproduce import Task, execute
+from prl.study.planning.profile import load_profile
 from prl.study.planning.study import Study, study_named
+from prl.study.planning.task import Task
+from prl.study.request import load_task
 
 FAKE_RUNNER = Path(__file__).resolve().parent / "fake_prl.py"
-# What the claims and one row of each table need.
-REPORT_CELLS = tuple(
-    f"{regime}.{name}"
-    for regime in REGIMES
-    for name in ("serial", "threads-4", "processes-4", "mpi-2", "mpi-4", "mpi-8", "mpi-16", "processes-16", "threads-16")
-) + ("bits.", "learning.", "reinforce.")
 # Enough to see what is run and what is not.
 FEW_CELLS = ("as_is.serial", "busy.serial", "wait.serial", "wait.mpi-2", "wait.mpi-4", "bits.serial", "learning.d4-n4")
-built_in_study = cache(study_named)
 
 
-def small_profile(**changes: object) -> Profile:
-    """`launches` are those of rows with a step cost too, unless these are given."""
+def task_of(*words: object) -> Task:
+    return load_task(parse_arguments(list(map(str, words))))
+
+
+def status_of(*words: object) -> int:
+    """The exit status of `prl reproduce`, whose error is printed as the command prints it."""
+    try:
+        return reproduce.main(list(map(str, words)))
+    except Error as error:
+        print(f"prl: {error}", file=sys.stderr)
+        return error.status
+
+
+def small_task(output: Path, cells: Sequence[str], studies: Sequence[Study] = (), **changes: Any) -> Task:
+    """A smoke run of some `cells` of the study ppo, whose amounts or whose profile's fields take the `changes`."""
+    profile = replace(load_profile("smoke"), optimum={})
+    profile = replace(profile, **{key: changes.pop(key) for key in changes.keys() & profile.as_dict().keys()})
     if "launches" in changes:
         changes.setdefault("cost_launches", changes["launches"])
-    return Profile(**{**load_profile("smoke").as_dict(), **changes})
-
-
-def small_task(output: Path, cells: Sequence[str], studies: Sequence[Study] = (), **profile: object) -> Task:
-    """`cells`: full names, or the beginnings of them that end in a dot."""
-    build = describe_build(FAKE_RUNNER)
-
-    def wanted(name: str) -> bool:
-        return name in cells or any(name.startswith(beginning) for beginning in cells if beginning.endswith("."))
-
-    reduced = []
-    for study in map(built_in_study, ("ppo", "reinforce")):
-        if chosen := tuple(cell for cell in study.cells if wanted(cell.name) and not cell.program):
-            reduced.append(replace(study, cells=chosen))
-    program = build.program.with_name(optimum.PROGRAM)
-    return Task(small_profile(**profile), build, output, program, studies=(*reduced, *studies))
+    ppo = study_named("ppo")
+    chosen = tuple(cell for cell in ppo.cells if cell.name in cells)
+    ppo = replace(ppo, cells=chosen, amounts=ppo.amounts | {"smoke": ppo.amounts["smoke"] | changes})
+    return Task(profile, describe_build(FAKE_RUNNER), output, (ppo, *studies) if chosen else tuple(studies))
 
 
 class FinishedChild:
@@ -69,9 +66,3 @@ class FinishedChild:
         return 0
 
     finish = poll
-
-
-def execute_at_once(task: Task) -> None:
-    """All records of the task, for tests of what is made of them. test_reproduce.py has the processes."""
-    with mock.patch("prl.study.running.execution.Child", FinishedChild):
-        execute(task)

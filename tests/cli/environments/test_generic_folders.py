@@ -1,20 +1,19 @@
 """The suite's folders hide no user's folders of the same names."""
 
 import subprocess
-from types import SimpleNamespace
+import sys
 
 import pytest
 from program import PRL, ROOT
 
-from prl.study.planning.runs import Run
-from prl.study.running.execution import Execution
+from prl.study.running.import_path import import_settings
 
 NAMES = ("experiments", "plots", "benchmarks", "examples", "tools", "envs")
 IMPORTS = "import " + ", ".join(f"{name}.users_config" for name in NAMES)
 WORLD = f"""
 {IMPORTS}
 import os, subprocess, sys
-from examples.my_env import MyEnv
+from own_env import MyEnv
 
 subprocess.run([sys.executable, os.path.join(os.path.dirname(__file__), "simulator.py")], check=True)
 """
@@ -27,6 +26,7 @@ def project(tmp_path):
         (tmp_path / name / "users_config.py").touch()
     (tmp_path / "plots/__init__.py").touch()
     (tmp_path / "world.py").write_text(WORLD)
+    (tmp_path / "own_env.py").write_text((ROOT / "examples/my_env.py").read_text())
     (tmp_path / "simulator.py").write_text(IMPORTS)
     return tmp_path
 
@@ -46,13 +46,18 @@ def test_a_training_that_starts_in_the_checkout_finds_them(project):
 
 
 @pytest.mark.parametrize(
-    "words", [["simulator.py"], ["-m", "experiments.users_config"], ["-m", "experiments.reference_folder"]]
+    "words", [["simulator.py"], ["-m", "experiments.users_config"], ["-m", "experiments.programs.model_search", "-h"]]
 )
 def test_the_users_and_the_suites_programs_start_in_one_study(project, monkeypatch, words):
-    monkeypatch.setenv("PYTHONPATH", str(ROOT))
-    monkeypatch.setenv("PYTHONSAFEPATH", "1")
+    (project / "experiments/__init__.py").touch()
+    monkeypatch.setenv("PYTHONPATH", str(ROOT / "python"))
     monkeypatch.chdir(project)
-    execution = Execution(SimpleNamespace(program=PRL), project)
-    run = Run(None, 1, (), "record.json", 0, ("python", *words))
-    assert subprocess.run(execution.command(run)).returncode == 0
-    assert execution._arguments(run)[0] == "--prl"
+    assert subprocess.run([*import_settings(["python", *words]), sys.executable, *words]).returncode == 0
+
+
+def test_a_network_of_the_suite_is_found_outside_the_checkout(project, monkeypatch):
+    monkeypatch.chdir(project)
+    settings = import_settings(["--network", "py:examples.my_net:make"])
+    assert any(str(ROOT) in setting for setting in settings)
+    (project / "examples/my_net.py").touch()
+    assert not import_settings(["--network", "py:examples.my_net:make"])

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass
 from decimal import Decimal
 from typing import Any
 
@@ -157,9 +157,6 @@ class Configuration:
             for value in text.splitlines() if key in REPEATED_OPTIONS else [text]:
                 words += [f"--{key}", value]
         return words if self.program else ["train", *words]
-
-    def with_options(self, changed: Mapping[str, str]) -> Configuration:
-        return replace(self, options=tuple((dict(self.options) | dict(changed)).items()))
 
     def reason_unavailable(self, build: Build) -> str:
         """Why the configuration cannot be run here, or '' if it can."""
