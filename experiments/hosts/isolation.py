@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from prl.user_namespaces import remedy as remedy
+from prl.user_namespaces import remedy
 
 _MARK = "PRL_HOSTS_ISOLATED"
 _NEEDED = (("unshare", "util-linux"), ("nsenter", "util-linux"), ("taskset", "util-linux"), ("hostname", "hostname"))

@@ -17,7 +17,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from unittest import mock
 
-from ..hosts.isolation import loopback_prefix, remedy
+from prl.user_namespaces import remedy
+
+from ..hosts.isolation import loopback_prefix
 
 _MARK = "PRL_RAY_CONFINED"
 # Ray reads these variables when it is imported.

@@ -16,8 +16,7 @@ from pathlib import Path
 from types import FrameType
 from typing import IO, Any
 
-from prl.mpi_launcher import HYDRA_HOSTFILE_VARIABLE, HYDRA_PROXY, OpenMpi, last_message, preload_name
-from prl.mpi_launcher import ONE_HOST_SETTINGS as ONE_HOST_SETTINGS
+from prl.mpi_launcher import HYDRA_HOSTFILE_VARIABLE, HYDRA_PROXY, ONE_HOST_SETTINGS, OpenMpi, last_message, preload_name
 
 _INTERRUPT_GRACE_SECONDS = 1.5
 _TICK_SECONDS = 0.1

@@ -1,6 +1,6 @@
 """The one list of parallel modes, and what the commands that race them share.
 
-The grid, the scaling curve, `prl reproduce --env`, `prl advise` and `make modes` all take their rows from MODES.
+The grid, the scaling curve, `prl reproduce --env` and `prl advise` all take their rows from MODES.
 """
 
 from __future__ import annotations
@@ -133,33 +133,6 @@ MODES = (
 )
 # The five modes by their names in benchmarks. The other rows of MODES are their variants.
 FIVE_MODES = {"serial": "serial", "threads": "threads", "processes": "processes", "mpi": "MPI", "gpu": "GPU"}
-# Programs select the rows of CSV files by the labels of earlier releases, so the files keep them.
-_CSV_LABELS = {
-    "threads": "rollout threads",
-    "processes": "rollout processes",
-    "mpi": "rollout MPI ranks",
-    "threads-all-reduce": "all-reduce, threads",
-    "processes-all-reduce": "all-reduce, processes",
-    "mpi-all-reduce": "all-reduce, MPI ranks",
-    "mpi-messages": "all-reduce, MPI messages",
-    "learner-threads": "a learner thread for each network",
-    "fitted-pipeline": "pipeline that fits the cores",
-}
-# scaling_curve.csv and caveats.csv were released with other labels for two modes than the grid's files.
-_CURVE_CSV_LABELS = _CSV_LABELS | {
-    "threads-all-reduce": "threads that share each update",
-    "mpi-all-reduce": "all-reduce, MPI shared memory",
-}
-
-
-def label_in_csv(label: str) -> str:
-    """What CSV files call the row of MODES that has this label. Any other label is returned as it is."""
-    return next((_CSV_LABELS.get(row.name, label) for row in MODES if row.label == label), label)
-
-
-def label_in_curve_csv(label: str) -> str:
-    """What scaling_curve.csv and caveats.csv call the row of MODES that has this label."""
-    return next((_CURVE_CSV_LABELS.get(row.name, label) for row in MODES if row.label == label), label)
 
 
 def with_usual_names(text: str) -> str:

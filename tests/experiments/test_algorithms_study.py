@@ -15,7 +15,6 @@ from program import PRL, ROOT
 
 from prl.modes import TABULAR
 from prl.report.records import load_records
-from prl.study import reproduce
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build, describe_build
 from prl.study.planning.profile import load_profile

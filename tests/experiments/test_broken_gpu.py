@@ -8,7 +8,6 @@ from small_task import status_of
 from program import PRL
 from stand_in import FOLDER
 
-from prl.study import reproduce
 from prl.study.machine.build import describe_build
 from prl.study.machine.software import NO_GPU, missing_gpu
 

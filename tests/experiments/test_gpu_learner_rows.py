@@ -10,8 +10,6 @@ from small_task import task_of
 from program import PRL
 from stand_in import STAND_IN
 
-from prl.report import command as report
-from prl.study import reproduce
 from prl.study.machine.build import describe_build
 
 STUDY = """

@@ -1,26 +1,19 @@
 """The study `stopwatch`: its plan on machines of every size, its frozen seeds, and its place in the quick profile."""
 
 import json
-import re
 import shlex
-import shutil
 from dataclasses import replace
 from pathlib import Path
 
 import gymnasium
 import pytest
 import synthetic
-from matplotlib.figure import Figure
 from prl.study.planning.task import Costs
-from prl.report.records.archive import unpacked
-from prl.report.writing import write_report
 from small_task import task_of
 from program import PRL, ROOT
 
 import prl
-from prl.report import command as report
 from prl.report.records import load_records
-from prl.study import command_line, reproduce
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine import software
 from prl.study.machine.build import Build, describe_build
@@ -29,8 +22,6 @@ from prl.study.planning.runner_check import ask_runner
 from prl.study.planning.study import study_named
 from prl.study.quantities import QUANTITIES
 from prl.study.running import expected_digests
-from prl.study.running.execution import Execution
-from prl.study.running.freshness import read_json
 
 STUDY = study_named("stopwatch")
 STORED = ROOT / "results/reference/stopwatch/records"

@@ -25,7 +25,7 @@ def modules_in(folder):
     [
         ["prl", "prl.program", "prl.commands", "prl.zoo", "prl.training", "prl.policy"],
         modules_in("env_host"),
-        ["prl.trainers.subject", "prl.diagnosis.script", "prl.diagnosis.watch", "prl.export"],
+        ["prl.trainers.subject", "prl.diagnosis.confinement", "prl.export"],
     ],
     ids=["train", "environments", "a user's trainer"],
 )

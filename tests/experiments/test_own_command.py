@@ -13,10 +13,8 @@ from program import PRL, ROOT
 
 from prl.report.writing import write_report
 from prl.study import reproduce
-from prl.study.command.cell import PROGRAM
 from prl.study.planning.runs import Run
 from prl.study.planning.study import load_study
-from prl.study.running.import_path import import_settings
 
 TRAINER = """
 import json, os, sys

@@ -7,7 +7,6 @@ import pytest
 from prl.report.writing import write_report
 from program import read_json, run
 
-from prl.report import command as report
 from prl.study.planning.study import load_study
 
 FUNCTIONS = """

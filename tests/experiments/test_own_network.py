@@ -9,7 +9,6 @@ from prl.report.writing import write_report
 from small_task import status_of
 from program import PRL, ROOT
 
-from prl.report import command as report
 from prl.advice import answer, checks
 from prl.advice.candidates import SERIAL, Candidate, candidates
 from prl.advice.other_trainers import subject_of
@@ -17,7 +16,6 @@ from prl.advice.problem import Budget, Problem
 from prl.advice.race import Race
 from prl.advice.workload import Workload
 from prl.errors import Error
-from prl.study import reproduce
 from prl.study.planning.study import study_named
 from prl.study.running import packing
 

@@ -24,7 +24,6 @@ from prl.study.problem.modes import Mode
 from prl.study.problem.probe import Probe
 from prl.study.problem.study_text import Group, options_of, study_text
 from prl.study.plan_text import announce
-from prl.study.running.progress import Progress
 
 CONFIGURATION = {"algorithm": "ppo", "environments": 16, "steps_per_round": 2048, "hyperparameters": {"minibatch": 64}}
 CONFIGURATION["preset"] = "d4"

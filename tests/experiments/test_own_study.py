@@ -15,7 +15,6 @@ from small_task import status_of
 from program import PRL
 from small_task import FinishedChild, small_task
 
-from prl.report import command as report
 from prl.study import reproduce
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build

@@ -9,7 +9,6 @@ import synthetic
 
 from prl.study.machine.build import Build
 from prl.study.costs.calibration import StepCosts, calibrate, step_cost_seconds, step_costs
-from prl.study.documents import load_documents
 from prl.study.planning.profile import load_profile, profile_names
 from prl.study.planning.runs import interleave
 from prl.study.planning.study import study_named

@@ -2,20 +2,16 @@
 
 from dataclasses import replace
 from pathlib import Path
-from unittest import mock
 
 import pytest
 import synthetic
-from small_task import FEW_CELLS, FinishedChild, small_task
 
-from prl.report.records import load_records
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build
 from prl.study.planning.estimate import slowness, wall_seconds
 from prl.study.planning.profile import load_profile
 from prl.study.planning.study import FOLDER, load_study, study_named
 from prl.study.planning.task import Costs
-from prl.study.reproduce import run_task
 
 
 def stages(study, cpus=2, cores=2):

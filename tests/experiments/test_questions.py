@@ -1,16 +1,14 @@
 """A study's open questions get further runs, with a stand-in whose speeds are known."""
 
 import json
-import tomllib
 from dataclasses import replace
 from unittest import mock
 
 import pytest
-from program import ROOT
 from small_task import FinishedChild, small_task
 
 from prl.report.records import load_records
-from prl.study.planning.study import load_studies, load_study, study_named
+from prl.study.planning.study import load_study
 from prl.study.reproduce import run_task
 
 STUDY = """

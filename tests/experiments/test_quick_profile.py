@@ -1,6 +1,5 @@
 """The quick profile: its plan on machines of every size, its digests, its page and its packed run."""
 
-import csv
 import getpass
 import json
 import lzma
@@ -10,7 +9,6 @@ import shutil
 import socket
 from dataclasses import replace
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 import synthetic
@@ -24,7 +22,6 @@ from prl.modes import value_of
 from prl.report import command as report
 from prl.report import difference
 from prl.study import reproduce
-from prl.report.estimates.measured import Measured
 from prl.report.records.archive import plan_in
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build, describe_build

@@ -5,10 +5,10 @@ from dataclasses import replace
 from unittest import mock
 
 from program import ROOT
-from small_task import FinishedChild, small_task
+from small_task import small_task
 
 from prl.report.records import load_records
-from prl.study.planning.study import load_study, study_named
+from prl.study.planning.study import load_study
 from prl.study.reproduce import run_task
 
 STUDY = """

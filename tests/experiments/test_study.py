@@ -12,15 +12,12 @@ import synthetic
 from prl.study.planning.configuration import Configuration
 from program import ROOT
 
-from prl.study.planning import study
 from prl.study.machine.build import Build
 from prl.study.costs.calibration import StepCosts
-from prl.study.documents import load_documents
 from prl.study.running.execution import Execution
 from prl.study.planning.profile import load_profile, profile_names
 from prl.study.planning.quick import studies_of_profile
 from prl.study.planning.study import Study, load_studies, load_study
-from prl.report.records import RecordSet
 
 EXAMPLE = """
 title = "An example"

@@ -11,7 +11,6 @@ import pytest
 from small_task import status_of
 from program import PRL, ROOT
 
-from prl.study import reproduce
 from prl.study.planning.study import study_named
 from prl.study.running.tuning import FILE_NAME, RATES, best_rate, rates_to_try
 

@@ -29,7 +29,6 @@ from typing import Any
 
 from prl.launcher import processes_of_session
 from prl.mpi_launcher import missing_open_mpi
-from prl.text_table import table_line
 
 ROOT = Path(__file__).resolve().parents[2]
 WORKERS = 3
@@ -290,7 +289,7 @@ def _count_segments(record: dict[str, Any], mode: Mode, tally: Tally) -> list[st
 
 
 def _row(cells: list[str]) -> str:
-    return table_line(cells, [18] + [9] * (len(cells) - 1), range(1, len(cells)))
+    return "  ".join([cells[0].ljust(18), *(cell.rjust(9) for cell in cells[1:])])
 
 
 def main() -> int:

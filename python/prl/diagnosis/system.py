@@ -10,6 +10,8 @@ from contextlib import suppress
 from itertools import pairwise
 from pathlib import Path
 
+import psutil
+
 from prl.cpu_quota import cpu_quota, group_counts
 from prl.launcher import processes_of_session
 from prl.machine_load import others_share, parse_stat
@@ -44,15 +46,16 @@ class SystemWatch:
         self._first = (dict(self._threads), self._counts, self._busy)
 
     def look(self) -> None:
-        pages = 0
+        resident_bytes = 0
         for process in processes_of_session(self._session):
-            pages += int((_text(Path(f"/proc/{process}/statm")) or "0 0").split()[1])
+            with suppress(psutil.Error):
+                resident_bytes += psutil.Process(process).memory_info().rss
             with suppress(OSError):
                 for thread in os.listdir(f"/proc/{process}/task"):
                     if words := _text(Path(f"/proc/{process}/task/{thread}/schedstat")).split():
                         self._threads[process, int(thread)] = (int(words[0]) / 1e9, int(words[1]) / 1e9)
-        if pages or not self._memory:
-            self._memory.append((time.monotonic(), pages * os.sysconf("SC_PAGE_SIZE")))
+        if resident_bytes or not self._memory:
+            self._memory.append((time.monotonic(), resident_bytes))
             self._counts = group_counts(cpu_quota()[1])
             self._busy = parse_stat(_text(Path("/proc/stat")), os.sched_getaffinity(0))
 

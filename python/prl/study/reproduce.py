@@ -135,8 +135,11 @@ def _report(task: Task, failures: dict[str, str]) -> int:
     check = DigestCheck() if task.outside else check_digests(task.records)
     if task.is_quick:
         return 0 if check.passed else 1  # The summary's last line has the verdict.
-    if task.only and (check.matched or check.excused):
-        print(f"{check.matched} runs ended with the expected parameters.", *check.excuses, sep="\n")
-    for mismatch in check.first_mismatches:
-        print(f"prl: {mismatch.sentence}", file=sys.stderr)
+    if task.only and check.matched:
+        print(f"{check.matched} runs ended with the expected parameters.")
+    for reason, count in check.excused.items() if task.only else ():
+        print(f"Runs with other parameters: {count}. They are excused, as {reason}.")
+    for run in check.first_mismatches:
+        expected = f"{run.expected} was expected" if run.expected else "none is stored for its options"
+        print(f"prl: the parameters of {run.cell} have the digest {run.digest}, and {expected}", file=sys.stderr)
     return 1 if failures or check.differing else 0

@@ -10,6 +10,8 @@ from record_schema import SCHEMA
 from prl.advice.candidates import Candidate
 from prl.modes import FORMS, PLACES
 from prl.options import given
+from prl.study.machine.build import describe_build
+from prl.study.planning.profile import load_profile
 from prl.study.planning.study import load_study
 from prl.study.problem.modes import candidates
 from prl.study.running.field_types import wrong_field
@@ -106,7 +108,7 @@ def test_the_schema_and_the_report_know_the_type_of_every_option():
 def test_a_study_file_may_name_every_listed_mode(choice):
     for value in {cell[choice] for cell in LISTED["cells"]}:
         text = f'[groups.speed.cells]\nonly = {{ {choice} = "{value}", steps = 800 }}'
-        assert load_study(ROOT / "mine.toml", outside=True, source=text).cells[0].option(choice) == value
+        load_study(ROOT / "mine.toml", source=text).check(load_profile("smoke"), describe_build(PRL))
 
 
 def test_advice_tries_only_listed_modes_and_calls_no_other_exact():

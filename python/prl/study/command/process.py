@@ -18,7 +18,9 @@ import tty
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 
-from prl.process_tree import descendants, proportional_bytes, runnable_threads
+import psutil
+
+from prl.process_tree import runnable_threads
 
 _PR_SET_PDEATHSIG = 1
 _PR_SET_CHILD_SUBREAPER = 36
@@ -27,6 +29,17 @@ TRACEBACK = "Traceback (most recent call last)"
 _GRACE_SECONDS = 3.0  # the time that an interrupted command gets to write its last events
 _POLL_SECONDS = 0.05
 _SAMPLING_SHARE = 0.01  # the share of one core that each sampling thread may use
+
+
+def _descendants() -> list[psutil.Process]:
+    return psutil.Process().children(recursive=True)
+
+
+def _proportional_bytes(process: psutil.Process) -> int:
+    """The proportional set size, which divides each shared page among the processes that use it."""
+    with suppress(psutil.Error):
+        return int(process.memory_full_info().pss)
+    return 0
 
 
 def _repeat(sample: Callable[[], None], ended: threading.Event) -> None:
@@ -130,18 +143,18 @@ class Launch:
         return bool(ready)
 
     def _sample_threads(self) -> None:
-        processes = descendants(os.getpid())
+        processes = [process.pid for process in _descendants()]
         self.processes.update(processes)
         self.runnable.append((self._elapsed(), sum(map(runnable_threads, processes))))
 
     def _sample_memory(self) -> None:
-        self.peak_bytes = max(self.peak_bytes, sum(map(proportional_bytes, descendants(os.getpid()))))
+        self.peak_bytes = max(self.peak_bytes, sum(map(_proportional_bytes, _descendants())))
 
     @staticmethod
     def _kill_all() -> None:
         """Kills all descendants, and waits for each so that RUSAGE_CHILDREN includes its CPU time."""
-        while processes := descendants(os.getpid()):
+        while processes := _descendants():
             for process in processes:
-                with suppress(ProcessLookupError):
-                    os.kill(process, signal.SIGKILL)
+                with suppress(psutil.NoSuchProcess):
+                    process.kill()
             os.wait()

@@ -8,8 +8,7 @@ from typing import Any
 
 from prl.study.machine.build import Build
 from prl.study.running.freshness import RecordError
-from prl.study.running.gpu_result import FILE_NAME as FILE_NAME
-from prl.study.running.gpu_result import STAND_IN, is_stand_in
+from prl.study.running.gpu_result import FILE_NAME, STAND_IN, is_stand_in
 
 
 def why_not(build: Build, options: dict[str, str]) -> str:

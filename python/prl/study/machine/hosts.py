@@ -13,8 +13,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from prl.launcher import ONE_HOST_SETTINGS, Child
-from prl.mpi_launcher import HostRanks, launcher_of, missing_open_mpi
+from prl.launcher import Child
+from prl.mpi_launcher import ONE_HOST_SETTINGS, HostRanks, launcher_of, missing_open_mpi
 from prl.study.machine.build import Build
 
 _CHECK_SECONDS = 120.0

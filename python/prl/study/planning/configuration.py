@@ -182,7 +182,6 @@ class Configuration:
             "environments": self.option("envs"),
             **{key.replace("-", "_"): self.option(key) for key in ("shards", "learner-threads", "final-episodes")},
         }
-        once = self.replicates if isinstance(self.replicates, int) and self.kind == "timing" else 0
         return {
             **asdict(self),
             **{key: int(value) for key, value in numbers.items() if value.isdigit()},
@@ -194,7 +193,5 @@ class Configuration:
             "workers": self.workers,
             "inference": self.option("inference", "workers"),
             "agreement": self.option("agreement", "none"),
-            "amount": self.option("steps").strip("{}"),
             "seed": int(self.option("seed")) if self.option("seed").isdigit() else 0,
-            "cost_launches_at_most": once,
         }

@@ -17,13 +17,9 @@ QUICK = "quick"
 # The study that reproduces the PPO document's tables, and the study that has the grid.
 TABLES_STUDY = "ppo"
 GRID_STUDY = "workers"
-# The study that repeats the convergence table with many seeds.
-SEEDS_STUDY = "ppo_seeds"
 # The study and the group of the headline, which is one whole training in every exact mode.
 STOPWATCH_STUDY = "stopwatch"
 HEADLINE_GROUP = "cheetah"
-# The study that does the same for every algorithm.
-ALGORITHMS_STUDY = "algorithms"
 # No run continues after this many seconds. The plan is sized to end sooner on two slow cores.
 MEASURING_SECONDS = 380.0
 _CURVE_SECONDS = 240.0  # the extra time on a machine that has enough cores for the scaling curve
@@ -86,10 +82,6 @@ def is_in_curve(cell_name: str) -> bool:
     return cell_name.startswith(f"{GRID_STUDY}.{CURVE_GROUP}-")
 
 
-def has_large_network(cell_name: str) -> bool:
-    return cell_name.startswith(f"{GRID_STUDY}.large_")
-
-
 def _with_curve_counts(cell: Configuration, cores: int) -> Configuration:
     """Sets the worker counts to powers of two, and adds the core count if the mode can divide work unevenly."""
     counts = {count for count in GRID_WORKERS if count <= grid_workers(cores)}
@@ -113,9 +105,7 @@ def _with_quick_launches(cell: Configuration) -> Configuration:
 
 
 def _grid_and_curve(study: Study, cores: int) -> Study:
-    cells = [
-        _with_quick_launches(cell) for cell in study.cells if is_in_grid(cell.name) or has_large_network(cell.name)
-    ]
+    cells = [_with_quick_launches(cell) for cell in study.cells if cell.group.startswith((_GRID_GROUPS, "large_"))]
     if cores >= _FEWEST_CURVE_CORES:
         curve = [_with_curve_counts(cell, cores) for cell in study.cells if is_in_curve(cell.name)]
         cells += [_with_longer_turns(cell, cores) for cell in curve]

@@ -29,7 +29,7 @@ _TRAFFIC = (
 _THREAD_TRAFFIC = ("thread_gradient_bytes", "thread_exchange_share")
 _OF_COMMANDS = ("command_seconds", *COMMAND_QUANTITIES)
 _SHARES_OF_A_RUN = ("stepping_share", "evaluating_share")
-# Studies that were written for earlier releases may use these ids for comparisons of their own.
+# A study may use these ids for comparisons of its own.
 _UNRESERVED = frozenset({*LOSS_QUANTITIES.values(), *_THREAD_TRAFFIC, *_SHARES_OF_A_RUN, "start_up_seconds"})
 # The quantity and the estimator of each standard comparison.
 STANDARD = {

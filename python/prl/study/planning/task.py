@@ -109,9 +109,6 @@ class Task:
         is_shown = self.profile.optimum and any(study.pendulum_optimum for study in self.studies)
         return Optimum(self.profile, self.build, self.records).record.name if is_shown else ""
 
-    def optimum_record(self) -> Path:  # OLD
-        return self.records / self.optimum_name
-
     def due_optimum(self) -> Optimum | None:
         chosen = [study for study in self.studies if not self.only or study.name in self.only]
         if not (self.profile.optimum and any(study.pendulum_optimum for study in chosen)):

@@ -9,11 +9,6 @@ from typing import Any
 
 from prl.study.running.freshness import RecordError, read_json, read_run_record
 
-_ADVICE = (
-    "If you changed the code or the studies on purpose, renew the digests with `prl reproduce --profile quick "
-    "--store-digests`. Otherwise please open an issue, and attach packed.tar.xz."
-)
-
 
 @dataclass(frozen=True)
 class Mismatch:
@@ -21,11 +16,6 @@ class Mismatch:
     command: str
     digest: str
     expected: str  # empty if no digest is stored for the run's options
-
-    @property
-    def sentence(self) -> str:
-        expected = f"{self.expected} was expected" if self.expected else "no digest is stored for its options"
-        return f"The parameters of {self.cell} have the digest {self.digest}, and {expected}."
 
 
 @dataclass
@@ -42,36 +32,12 @@ class DigestCheck:
         return has_results and not self.differing and not self.failed
 
     @property
-    def verdict(self) -> str:
-        checked = self.matched + len(self.differing)
-        text = f"{self.matched} of {checked} runs ended with the expected parameters."
-        if not checked:
-            text = "No run could be compared with the expected parameters."
-        if self.failed:
-            text = f"{_runs(self.failed)} did not finish. {text}"
-        return text if self.passed else f"FAILED: {text}"
-
-    @property
-    def excuses(self) -> list[str]:
-        return [f"Excused: {_runs(count)} with another digest, as {why}." for why, count in self.excused.items()]
-
-    @property
-    def remarks(self) -> list[str]:
-        """A sentence for each kind of run that the verdict does not count."""
-        unchecked = [f"Not checked: {_runs(count)} {reason}." for reason, count in self.unchecked.items() if count]
-        return [*self.excuses, *unchecked, *([_ADVICE] if self.differing else [])]
-
-    @property
     def first_mismatches(self) -> list[Mismatch]:
         """The first mismatch of each configuration."""
         first: dict[str, Mismatch] = {}
         for mismatch in self.differing:
             first.setdefault(mismatch.cell, mismatch)
         return list(first.values())
-
-
-def _runs(count: int) -> str:
-    return "1 run" if count == 1 else f"{count} runs"
 
 
 def learns_on_gpu(cell: dict[str, Any]) -> bool:

@@ -65,6 +65,8 @@ class Progress:
             return
         self._drawn = now
         lines = [f"{self._counts(spent)}  {' | '.join(titles)}", *rows]
+        # Lines that scroll out of the terminal could not be erased.
+        lines = lines[: max(1, self._live.console.height - 1)]
         self._live.start()
         self._live.update(Text("\n".join(lines), no_wrap=True, overflow="ellipsis"), refresh=True)
 

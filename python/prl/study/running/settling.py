@@ -1,1 +1,0 @@
-FILE_NAME = "further_runs.json"  # OLD
