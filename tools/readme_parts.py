@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
@@ -14,7 +14,7 @@ from prl.report.estimates.measured import Measured
 from prl.report.figures import Figure
 from prl.report.pages import screen_text
 from prl.report.records.archive import unpacked
-from prl.report.results import Results
+from prl.report.results import Results, StudyResults
 from prl.report.standard.figures import learning_figure
 from prl.report.standard.groups import groups_of
 from prl.report.tables import Cell, Row, Table, number_in
@@ -26,6 +26,7 @@ _REFERENCE = ROOT / "results/reference"
 COMPARE_SAMPLES = next(_REFERENCE.glob("compare-*"), _REFERENCE / "compare-MACHINE")
 _ADVICE = _REFERENCE / "bench-amd-epyc-avx2-2-cores/advice-example.json"
 _QUICK_WIDTH = 80
+_MOST_WORKERS = 16
 _SEED_ROWS = ("serial", "all-reduce", "Stable-Baselines3")
 
 
@@ -39,11 +40,21 @@ def _without_interval(cell: Cell) -> Cell:
     return cell if found is None else replace(found, shows_interval=False)
 
 
-def excerpt(table: Table, columns: Mapping[str, str], rows: Sequence[Row] | None = None) -> Table:
-    """Some of a table's columns under new headings, and perhaps only some of its rows, without intervals."""
-    places = [list(table.columns).index(heading) for heading in columns]
-    chosen = [Row([_without_interval(row.cells[place]) for place in places]) for row in rows or table.measured]
-    return Table(table.id, list(columns.values()), chosen)
+def excerpt(table: Table, columns: Sequence[str], headings: Sequence[str] = ()) -> Table:
+    """Some of a table's columns without their intervals, perhaps under new headings."""
+    cells = zip(*(map(_without_interval, table.column(heading)) for heading in columns), strict=True)
+    return Table(table.id, headings or columns, list(map(Row, cells)))
+
+
+def ppo_speedups(study: StudyResults) -> Table:
+    """The parallel rows of the PPO document's table of speedups, and the last row of its table of scaling."""
+    speedup, scaling = study.item("speedup"), study.item("scaling")
+    assert isinstance(speedup, Table) and isinstance(scaling, Table)
+    columns = ["workers", "speedup, reported", "speedup, reconstruction", "speedup, prl"]
+    rows = excerpt(speedup, ["configuration", *columns]).rows[1:]
+    largest = excerpt(scaling, columns).rows[scaling.column("workers").index(_MOST_WORKERS)]
+    headings = ["configuration", "workers", "reported", "our reconstruction", "prl"]
+    return Table("speedup", headings, [*rows, Row(["distributed PPO", *largest.cells])])
 
 
 @cache
