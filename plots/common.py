@@ -1,10 +1,12 @@
-"""The quantities, columns and figures that several studies name."""
+"""The quantities, columns and figures that any study file can name, as plots.common:FUNCTION."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
+from itertools import cycle, takewhile
+from typing import Any
 
 import numpy as np
 
@@ -12,15 +14,21 @@ from prl.records import Record, held_from
 from prl.report.estimates.measured import Measured
 from prl.report.figures.canvas import Canvas
 from prl.report.figures.curves import Line, Panel, line_through, lines_figure
-from prl.report.figures.drawing import SLATE
+from prl.report.figures.drawing import OTHER_COLOURS, SLATE
 from prl.report.figures.interval_figure import Dot, dots_figure
-from prl.report.learning import learning_curve, staleness
+from prl.report.figures.stacked_bars import bars_figure
+from prl.report.learning import evaluated, learning_curve, staleness
+from prl.report.numbers import Number, number
 from prl.report.results import StudyResults
 from prl.report.tables import Table, number_in
-from prl.study.kinds import RETURN, SECONDS_TO_TARGET, STEPS, STEPS_TO_TARGET, SUCCESS, measures
+from prl.study.kinds import DEVIATION, RETURN, SECONDS_TO_TARGET, STEPS, STEPS_TO_TARGET, SUCCESS, TIME_SHARE, measures
+from prl.study.planning.comparison import match
+from prl.study.planning.placeholders import fill
+from prl.study.planning.study_file import listed
 from prl.study.planning.table import Values
 from prl.study.quantities import QUANTITIES, evaluation_returns
 
+MARKERS = "os^Dv"
 _CURVE_POINTS = 40
 _PANELS_ACROSS = 3
 _FAINT = "#d5dade"
@@ -55,6 +63,20 @@ def mean_over_run(record: Record) -> float:
     return float(np.mean(evaluation_returns(record)))
 
 
+@measures(TIME_SHARE)
+def learning_share(record: Record) -> float:
+    """The share of the timed rounds that rollout workers cannot divide."""
+    rounds = record["seconds"]["rounds"]
+    return float(np.sum([entry["learn"] for entry in rounds]) / np.sum([entry["total"] for entry in rounds]))
+
+
+@measures(DEVIATION)
+def relative_error(record: Record) -> float:
+    """A Q table's final distance from the optimal values, as a share of the largest of them."""
+    return float(record["error"] / record["optimum"]["largest_value"])
+
+
+@measures(STEPS)
 def first_episode_steps(record: Record, above: float) -> float:
     """The steps until a training episode returned more: infinite if none did, and NaN if the record does not say."""
     first = record.get("first_episode_above")
@@ -95,6 +117,10 @@ def mean_lag(study: StudyResults, row: Values) -> float | None:
     return lags.mean if lags.lags else None
 
 
+def learning_rate(study: StudyResults, row: Values) -> float:
+    return float(study.runs(row["cell"])[0]["configuration"]["hyperparameters"]["learning_rate"])
+
+
 held = partial(_at_target, "held")
 steps_to_target = partial(_at_target, "steps_to_target")
 seconds_to_target = partial(_at_target, "seconds_to_target")
@@ -108,8 +134,9 @@ largest_lag = partial(_lag_quantile, 1.0)
 
 
 def curve_panels(study: StudyResults, labels: Mapping[str, str], axis: str, target: float) -> Canvas | None:
-    """A learning curve for each configuration in `labels`, with the others faint behind it."""
-    curves = {cell: learning_curve(study.runs(cell), axis, _CURVE_POINTS) for cell in labels if study.runs(cell)}
+    """A learning curve over 'steps' or 'seconds' for each configuration in `labels`, with the others behind it."""
+    runs = {cell: list(filter(evaluated, study.runs(cell))) for cell in labels}
+    curves = {cell: learning_curve(runs[cell], axis, _CURVE_POINTS) for cell in labels if runs[cell]}
     if not curves:
         return None
     unit = "environment steps" if axis == "steps" else "training seconds"
@@ -123,18 +150,82 @@ def curve_panels(study: StudyResults, labels: Mapping[str, str], axis: str, targ
     return lines_figure(panels, rows=math.ceil(len(panels) / _PANELS_ACROSS))
 
 
+def sweep(study: StudyResults, comparison: str, cells: str | Sequence[str], setting: str) -> dict[int, Measured]:
+    """The comparison's estimates for the cells that match a pattern, by a setting of their records' configuration."""
+    patterns = [f"{study.name}.{pattern}" for pattern in listed(cells)]
+    points = {}
+    for declaration in study.estimator.declared(f"{study.name}.{comparison}"):
+        for estimate in study.estimator.rows(declaration):
+            if any(match(pattern, estimate.subject) for pattern in patterns):
+                points[study.runs(estimate.subject)[0]["configuration"][setting]] = estimate
+    return dict(sorted(points.items()))
+
+
+def comparison_lines(
+    study: StudyResults,
+    comparison: str,
+    setting: str,
+    lines: Mapping[str, str | Sequence[str]],
+    xlabel: str,
+    ylabel: str,
+    xscale: str = "log",
+    yscale: str = "linear",
+    panels: Mapping[str, str] | None = None,
+) -> Canvas | None:
+    """A comparison over a setting, such as 'environments' or 'lag'. `lines` maps each label to its cells' patterns.
+
+    `panels` maps each panel's title to the text that replaces {panel} in the comparison and the patterns.
+    """
+    settings: dict[str, Any] = {"xlabel": xlabel, "ylabel": ylabel, "xscale": xscale, "yscale": yscale}
+    drawn = []
+    for title, panel in (panels or {"": ""}).items():
+        curves = []
+        ticks: set[int] = set()
+        for (label, cells), colour, marker in zip(lines.items(), cycle(OTHER_COLOURS), cycle(MARKERS)):
+            patterns = [fill(pattern, {"panel": panel}) for pattern in listed(cells)]
+            points = sweep(study, fill(comparison, {"panel": panel}), patterns, setting)
+            if len(points) > 1:
+                curves.append(line_through(label, colour, points, f"{marker}-"))
+                ticks.update(points)
+        if curves:
+            drawn.append(Panel(curves, title=title, **settings, xticks=sorted(ticks)))
+    return lines_figure(drawn) if drawn else None
+
+
+def _labelled_numbers(
+    study: StudyResults, table: str, columns: Sequence[str], grouped: bool
+) -> dict[str, list[tuple[str, list[Number]]]]:
+    """Each row's label and its numbers in these columns, by the text of the first column if the rows are `grouped`."""
+    found = study.item(table)
+    groups: dict[str, list[tuple[str, list[Number]]]] = {}
+    if not isinstance(found, Table):
+        return groups
+    for row, *cells in zip(found.measured, *map(found.column, columns), strict=True):
+        texts = [str(text) for text in takewhile(lambda cell: number_in(cell) is None, row.cells) if text]
+        heading = texts.pop(0) if grouped else ""
+        if all(map(number_in, cells)):
+            groups.setdefault(heading, []).append((", ".join(texts), [number_in(cell) or number(0) for cell in cells]))
+    return groups
+
+
 def column_dots(
-    study: StudyResults, table: str, column: str, axis: str = "", mark: float | None = None
+    study: StudyResults, table: str, column: str, axis: str = "", mark: float | None = None, grouped: bool = False
 ) -> Canvas | None:
     """A dot with its interval for each row of a table's column. The texts before the first number label it."""
-    found = study.item(table)
-    if not isinstance(found, Table):
-        return None
-    dots = []
-    for row, cell in zip(found.measured, found.column(column), strict=True):
-        number = number_in(cell)
-        if number is not None and number.estimate:
-            first_number = next(index for index, other in enumerate(row.cells) if number_in(other) is not None)
-            label = ", ".join(str(text) for text in row.cells[:first_number] if text)
-            dots.append(Dot(label, number.estimate.scaled(number.scale)))
-    return dots_figure({("", ""): dots}, f"{axis or column}\n(lines show 95 % intervals)", mark) if dots else None
+    groups: dict[tuple[str, str], list[Dot]] = {}
+    for heading, rows in _labelled_numbers(study, table, [column], grouped).items():
+        for label, (figure,) in rows:
+            if figure.estimate:
+                groups.setdefault((heading, ""), []).append(Dot(label, figure.estimate.scaled(figure.scale)))
+    return dots_figure(groups, f"{axis or column}\n(lines show intervals)", mark) if groups else None
+
+
+def column_bars(
+    study: StudyResults, table: str, columns: Sequence[str], unit: str, grouped: bool = False
+) -> Canvas | None:
+    """A bar for each row of a table, stacked from these columns."""
+    panels = {}
+    for heading, rows in _labelled_numbers(study, table, columns, grouped).items():
+        widths = np.array([[part.value * part.scale for part in parts] for _, parts in rows])
+        panels[heading] = [label for label, _ in rows], dict(zip(columns, widths.T.tolist(), strict=True))
+    return bars_figure(panels, unit) if panels else None

@@ -5,7 +5,11 @@ from __future__ import annotations
 import numpy as np
 
 from prl.records import Record
+from prl.report.results import StudyResults
 from prl.study.kinds import SECONDS, TIME_RATIO, TIME_SHARE, QuantityKind, measures
+from prl.study.planning.table import Values
+
+from .communication import GIGABIT, exchange_model_seconds, median_cost
 
 
 def _is_all_reduce(record: Record) -> bool:
@@ -40,6 +44,11 @@ def crossing(record: Record, what: str) -> float:
     return float(sum(record["communication"][kind][what] for kind in kinds)) / _exchanges(record)
 
 
+@measures(QuantityKind("bits/s or seconds", "timing"))
+def measured_link(record: Record, what: str) -> float:
+    return float(record["measured_link"][what])
+
+
 @measures(SECONDS)
 def model_seconds(record: Record) -> float:
     bits_per_second = record["link"]["bits_per_second"] or record["measured_link"]["bits_per_second"]
@@ -71,6 +80,17 @@ def exchange_seconds(record: Record, form: str, workers: int) -> float:
 def encoded_over_plain(record: Record, codec: str, workers: int) -> float:
     """The time of an exchange with the codec, divided by that of the direct all-reduce in the same launch."""
     return exchange_seconds(record, codec, workers) / exchange_seconds(record, "direct", workers)
+
+
+def predicted_ratio(study: StudyResults, row: Values) -> float | None:
+    """What the model of the study `communication` predicts for encoded_over_plain()."""
+    runs = study.runs(study.parameters["codec_costs"])
+    if not runs:
+        return None
+    floats = study.parameters["floats"]
+    bandwidth = row["link_gigabits"] * GIGABIT
+    encoded = exchange_model_seconds(floats, median_cost(runs, row["codec"], floats), 2, bandwidth)
+    return encoded / exchange_model_seconds(floats, None, 2, bandwidth)
 
 
 link = __import__("sys").modules[__name__]

@@ -1,24 +1,33 @@
 """Trials with a known cause of a low speedup, and the share of the W workers' time that theory predicts for it.
 
 Workers that wait for the slowest one lose 1 - E[work] / E[longest work]. For a learner with the share s of the serial
-run's time, Amdahl's law gives (W - 1) s / (1 + (W - 1) s)."""
+run's time, Amdahl's law gives (W - 1) s / (1 + (W - 1) s).
+"""
 
 from __future__ import annotations
 
 import math
 import re
 
-from prl.report.records import Record
+from prl.losses import LOSS_NAMES
+from prl.records import Record
+from prl.report.estimates.losses import LOSS_COMPARISONS, NO_AGREED_LOSS, agreed_loss, has_losses, losses_in
+from prl.report.estimates.measured import Measured
+from prl.report.figures.canvas import Canvas
+from prl.report.figures.loss_bars import loss_figure
+from prl.report.results import StudyResults
 from prl.study.kinds import TIME_SHARE, measures
+from prl.study.planning.table import Values
+from prl.study.quantities import LOSS_QUANTITIES
 
-_SECONDS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0}
 _EPISODE_STEPS = 200  # of Pendulum-v1
 _PARAMETER_BITS = 32
+_UNIT_SECONDS = {"us": 1e-6, "ms": 1e-3, "s": 1.0}
 
 
 def _seconds(cost: str) -> float:
     amount, unit = re.findall(r"([\d.]+)([mu]?s)", cost)[0]
-    return float(amount) * _SECONDS[unit]
+    return float(amount) * _UNIT_SECONDS[unit]
 
 
 def _link_share(subject: Record, baseline: Record, workers: int) -> float:
@@ -55,3 +64,44 @@ def predicted_share(subject: Record, baseline: Record) -> float:
         return 1 - (episode + reset) / (episode + workers * reset)
     learning = float(baseline["seconds"]["learn"] / (baseline["seconds"]["collect"] + baseline["seconds"]["learn"]))
     return (workers - 1) * learning / (1 + (workers - 1) * learning)
+
+
+def _overheads(study: StudyResults, cell: str) -> dict[str, Measured]:
+    """The speedup and each overhead, or nothing if one of them is missing."""
+    found = {name: estimate for name in LOSS_COMPARISONS if (estimate := study.estimate(name, cell))}
+    return found if has_losses(found) else {}
+
+
+def largest_loss(study: StudyResults, row: Values) -> str | None:
+    estimates = _overheads(study, row["cell"])
+    return LOSS_NAMES.get(agreed_loss(study.records, estimates), NO_AGREED_LOSS) if estimates else None
+
+
+def largest_share(study: StudyResults, row: Values) -> Measured | None:
+    estimates = _overheads(study, row["cell"])
+    if not estimates:
+        return None
+    losses = losses_in(estimates)
+    return estimates[LOSS_QUANTITIES[losses.largest]].scaled(1 / losses.ideal)
+
+
+def outcomes(study: StudyResults) -> tuple[list[bool], list[bool]]:
+    """Whether each trial's largest overhead is the expected one, and whether each prediction of it is met."""
+    expected = []
+    predicted = []
+    for row in study.parameters["trials"]:
+        if share := largest_share(study, row):
+            expected.append(largest_loss(study, row) == row["expected"])
+            if theory := study.estimate("predicted_share", row["cell"]):
+                predicted.append(expected[-1] and abs(share.value - theory.value) <= study.parameters["tolerance"])
+    return expected, predicted
+
+
+def overheads_figure(study: StudyResults) -> Canvas | None:
+    bars = {}
+    for row in study.parameters["trials"]:
+        if estimates := _overheads(study, row["cell"]):
+            speedup = estimates["speedup"]
+            caveats = {"emulated": speedup.basis == "emulated", "oversubscribed": speedup.oversubscribed}
+            bars[", ".join([row["cause"], *(word for word, applies in caveats.items() if applies)])] = estimates
+    return loss_figure({"": bars}) if bars else None
