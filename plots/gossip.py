@@ -71,9 +71,13 @@ def busiest_bytes(record: Record) -> float:
 
 @measures(DEVIATION)
 def disagreement_over_run(record: Record) -> float:
-    """The mean over the evaluations before the last round, or NaN unless the record has that of the weights alone."""
+    """The mean over the evaluations before the last round, or NaN if it includes the normaliser's statistics."""
+    settings = record["configuration"]["hyperparameters"]
+    normalises = settings.get("normalise_observations") or settings.get("normalise_rewards")
+    if normalises and record.get("disagreement_of") != "weights":
+        return math.nan
     values = [point["disagreement"] for point in record["curve"][:-1] if "disagreement" in point]
-    return float(np.mean(values)) if values and record.get("disagreement_of") == "weights" else math.nan
+    return float(np.mean(values)) if values else math.nan
 
 
 @measures(LAG)

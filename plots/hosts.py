@@ -16,7 +16,7 @@ def _is_all_reduce(record: Record) -> bool:
     return bool(record["configuration"]["agreement"] == "all-reduce")
 
 
-def _exchanges(record: Record) -> float:
+def exchanges(record: Record) -> float:
     """All-reduce communicates in every update, and a central learner once in a round."""
     return float(record["counts"]["updates" if _is_all_reduce(record) else "rounds"])
 
@@ -34,14 +34,14 @@ def communication_seconds(record: Record) -> float:
     else:
         slowest = max(worker["collect"] for worker in record["seconds"]["workers"])
         seconds = record["seconds"]["collect"] - slowest
-    return float(seconds) / _exchanges(record)
+    return float(seconds) / exchanges(record)
 
 
 @measures(QuantityKind("bytes or messages", "machine", more_is_better=False))
 def crossing(record: Record, what: str) -> float:
     """The 'bytes' or 'messages' of one exchange for which rank 0 waits, one after another."""
     kinds = ("gradients", "control") if _is_all_reduce(record) else ("weights", "trajectories")
-    return float(sum(record["communication"][kind][what] for kind in kinds)) / _exchanges(record)
+    return float(sum(record["communication"][kind][what] for kind in kinds)) / exchanges(record)
 
 
 @measures(QuantityKind("bits/s or seconds", "timing"))
@@ -64,7 +64,7 @@ def measured_over_model(record: Record) -> float:
 @measures(TIME_SHARE)
 def share_of_round(record: Record) -> float:
     seconds = sum(entry["total"] for entry in record["seconds"]["rounds"])
-    return float(communication_seconds(record) * _exchanges(record) / seconds)
+    return float(communication_seconds(record) * exchanges(record) / seconds)
 
 
 @measures(SECONDS)
@@ -91,6 +91,3 @@ def predicted_ratio(study: StudyResults, row: Values) -> float | None:
     bandwidth = row["link_gigabits"] * GIGABIT
     encoded = exchange_model_seconds(floats, median_cost(runs, row["codec"], floats), 2, bandwidth)
     return encoded / exchange_model_seconds(floats, None, 2, bandwidth)
-
-
-link = __import__("sys").modules[__name__]
