@@ -62,7 +62,7 @@ def digests_table(study: StudyResults) -> Table:
     for group, label in study.parameters["exact_groups"].items():
         first_digests: dict[tuple[int, int, int], str] = {}
         is_same = Counter[bool]()
-        for cell in study.cells:
+        for cell in sorted(study.cells, key=lambda name: name != f"{group}.serial"):
             definition = study.definition(cell)
             if not cell.startswith(f"{group}.") or ".torch-" in cell or definition["agreement"] != "none":
                 continue

@@ -68,7 +68,7 @@ def test_a_whole_run_leaves_the_figures_and_a_packed_result_that_the_report_open
     archive = checkout / "results/gpu/packed.tar.xz"
     assert packed_document(archive) == document
     write_report(archive, checkout / "report")
-    assert "7.00" in (checkout / "report/studies/gpu.md").read_text()
+    assert "7.00" in (checkout / "report/report.md").read_text()
 
 
 def test_the_time_limit_keeps_the_finished_rows_and_the_earlier_result(checkout):
@@ -231,7 +231,7 @@ def test_a_built_prl_adds_the_study_to_the_packed_result_but_no_run_of_a_stand_i
     assert {"gpu.speed-cartpole-all-cores", "gpu.speed-cartpole-gpu-kernels"} <= records.runs.keys()
     assert all(cell.startswith("gpu.") for cell in records.runs)
     write_report(archive, checkout / "report")
-    assert "all cores" in (checkout / "report/studies/gpu.md").read_text()
+    assert "all cores" in (checkout / "report/report.md").read_text()
 
     (checkout / "stand-in").mkdir()
     with tarfile.open(archive) as members:
