@@ -22,10 +22,12 @@ from prl.core_distance import CoreDistance, placements
 from prl.interleave import control_rows, launch_interleaved
 from prl.measuring.decisions import may_stop
 from prl.measuring.estimates import LOOKS, half_width, typical
+from prl.report.numbers import Number, fixed
+from prl.report.pages import table_text
+from prl.report.tables import Row, Table
 from prl.statistics import Estimate
 from prl.study.machine.build import BuildError, describe_build
 from prl.study.running.freshness import RecordError, read_json, write_whole
-from prl.text_table import text_table
 
 ROOT = Path(__file__).resolve().parents[1]
 # The recording on which the estimator is tested. It is not a measurement of today's program.
@@ -77,6 +79,24 @@ def coverage(estimates: Sequence[Estimate], name: str, ratios: Sequence[float]) 
     return fmean(one.low <= truth <= one.high for one in estimates)
 
 
+def _share(value: float) -> Number:
+    return fixed(value, 1, 100, "%")
+
+
+def coverage_table(recording: Path) -> Table:
+    rows = []
+    for name, ratios in recorded_ratios(recording).items():
+        for pairs in SIZES:
+            spread = measurements(ratios, pairs, spread=True)
+            in_a_row = measurements(ratios, pairs, spread=False)
+            covered = [_share(coverage(estimates, name, ratios)) for estimates in (spread, in_a_row)]
+            rows.append(Row([name, pairs, *covered, _share(median(map(half_width, spread)))]))
+        stopped = coverage(stopped_early(ratios, 1.0), name, ratios)
+        rows.append(Row([name, "until it may stop", None, _share(stopped), None]))
+    columns = ("comparison", "pairs", "covered, spread", "covered, in a row", "half-width, spread")
+    return Table("coverage", columns, rows)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(prog="benchmarks.coverage", description=__doc__.splitlines()[0])
     parser.add_argument("--record", type=int, metavar="PASSES", help="first record this many passes, two a second")
@@ -88,18 +108,7 @@ def main() -> int:
         if options.record < 2 * LOOKS[-1]:
             parser.error(f"--record needs at least {2 * LOOKS[-1]} passes")
         record(options.build.resolve() / "prl", options.record, path)
-    rows: list[tuple[str, ...]] = [
-        ("comparison", "pairs", "covered, spread", "covered, in a row", "half-width, spread")
-    ]
-    for name, ratios in recorded_ratios(path).items():
-        for n in SIZES:
-            apart, in_a_row = (measurements(ratios, n, spread) for spread in (True, False))
-            figures = (coverage(apart, name, ratios), coverage(in_a_row, name, ratios), median(map(half_width, apart)))
-            rows.append((name, str(n), *(f"{100 * figure:.1f} %" for figure in figures)))
-        rows.append(
-            (name, "until it may stop", "", f"{100 * coverage(stopped_early(ratios, 1.0), name, ratios):.1f} %", "")
-        )
-    print(text_table(rows, range(1, 5)))
+    print(table_text(coverage_table(path)))
     return 0
 
 

@@ -2,13 +2,24 @@
 
 from __future__ import annotations
 
-from plots.render.formats import NOTHING, interval
+from dataclasses import dataclass
 
-from benchmarks.matrix_figure import Matrix, Speedup
+from prl.bench.matrix_figure import Matrix, Speedup
 from prl.launcher import BenchmarkError
+from prl.report.tables import Row, Table
 from prl.statistics import Estimate
 
 _TOLERANCE = 0.1
+_COLUMNS = ("row and mode", "first run", "second run")
+
+
+@dataclass(frozen=True)
+class Repeatability:
+    common: int  # the speedups that both runs have
+    cores: int
+    apart: Table
+    too_fast: Table
+    tolerance: float = _TOLERANCE
 
 
 def _estimates(matrix: Matrix) -> dict[str, Estimate]:
@@ -20,31 +31,18 @@ def _estimates(matrix: Matrix) -> dict[str, Estimate]:
     }
 
 
-def _text(speedup: Estimate) -> str:
-    bounds = interval(speedup)
-    if bounds == NOTHING:
-        bounds = "(too few repetitions for an interval)"
-    return f"{speedup.value:.2f} {bounds}"
-
-
-def comparison(first: Matrix, second: Matrix, cores: int) -> str:
-    """Lines that count and name the cells that do not repeat or are too fast. Raises BenchmarkError."""
+def compare_runs(first: Matrix, second: Matrix, cores: int) -> Repeatability:
+    """Raises BenchmarkError if the runs have no speedup in common."""
     before = _estimates(first)
     pairs = {name: (before[name], after) for name, after in _estimates(second).items() if name in before}
     if not pairs:
         raise BenchmarkError("the two runs have no speedup in common: measure both with the same filter")
     apart = []
-    above = []
-    for name, (one, other) in pairs.items():
-        line = f"  {name}: {_text(one)}, then {_text(other)}"
-        if abs(other.value / one.value - 1) > _TOLERANCE:
-            apart.append(line)
-        if one.low > cores or other.low > cores:
-            above.append(line)
-    repeating = len(pairs) - len(apart)
-    summary = f"{repeating} of {len(pairs)} speedups repeat within {100 * _TOLERANCE:.0f} %."
-    if apart:
-        summary += " These do not:"
-    lines = [summary, *apart]
-    lines += [f"Speedups clearly above {cores}, the number of cores: {len(above)}", *above]
-    return "\n".join(lines)
+    too_fast = []
+    for name, (earlier, later) in pairs.items():
+        row = Row([name, earlier, later])
+        if abs(later.value / earlier.value - 1) > _TOLERANCE:
+            apart.append(row)
+        if earlier.low > cores or later.low > cores:
+            too_fast.append(row)
+    return Repeatability(len(pairs), cores, Table("apart", _COLUMNS, apart), Table("too_fast", _COLUMNS, too_fast))

@@ -16,12 +16,11 @@ import tempfile
 import time
 from pathlib import Path
 
-from plots.render.blocks import Row, Table
-from plots.render.formats import interval, number, size
-from plots.render.terminal import render_table
-
 from prl.measuring.estimates import speedup
 from prl.measuring.series import in_turns
+from prl.report.numbers import size
+from prl.report.pages import table_text
+from prl.report.tables import Row, Table
 
 _PR_SET_CHILD_SUBREAPER = 36
 _ROUNDS = 12_500
@@ -59,8 +58,7 @@ def measure(prl: Path, words: str, rounds: int) -> tuple[float, float, float]:
 def _row(prl: Path, name: str, launches: int) -> Row:
     short, long = in_turns((_ROUNDS, 10 * _ROUNDS), launches, lambda n, _: measure(prl, _WORKLOADS[name], n)).values()
     seconds, memory, files = (speedup([one[i] for one in long], [one[i] for one in short]) for i in range(3))
-    ratios = (number(seconds.value), interval(seconds), number(memory.value), number(files.value))
-    return Row((name, *ratios, *map(size, long[-1][1:])))
+    return Row([name, seconds, memory.value, files.value, *map(size, long[-1][1:])])
 
 
 def main(arguments: list[str] | None = None) -> int:
@@ -75,8 +73,8 @@ def main(arguments: list[str] | None = None) -> int:
     except OSError as error:
         print(f"run_length: {error}", file=sys.stderr)
         return 1
-    columns = ("run", "time", "95 % interval", "memory", "files", "long run's memory", "its files")
-    print(render_table(Table("run_length", "Ten times the steps", columns, rows, frozenset(range(1, 7)))))
+    columns = ("run", "time", "memory", "files", "long run's memory", "its files")
+    print(table_text(Table("run_length", columns, rows, "A run with ten times the steps, over the short run")))
     return 0
 
 

@@ -19,19 +19,19 @@ from pathlib import Path
 
 from benchmarks.compare.entrants import PEERS
 from benchmarks.compare.groups import GROUPS, measure, measure_by_pass, read_measured
-from benchmarks.compare.report import TITLE, report_blocks
+from benchmarks.compare.setting import Setting
 from benchmarks.compare.time_limit import share_time
 from benchmarks.ending import end_with
-from benchmarks.programs import BenchmarkError
-from benchmarks.targets.setting import Setting
+from prl.launcher import BenchmarkError
+from prl.own_files import check_own
+from prl.report.pages import markdown_text, screen_text
+from prl.report.records.archive import unpacked
 from prl.study.machine.build import BuildError, describe_build
 from prl.study.running.freshness import RecordError, write_whole
-from prl.report.records.archive import unpacked
-from plots.render.markdown import render_markdown
-from plots.render.terminal import render_table
-from prl.own_files import check_own
 
 ROOT = Path(__file__).resolve().parent.parent.parent
+_TITLE = "Other libraries at the suite's work"  # also tells the report from a user's file
+_SCREEN_WIDTH = 160
 
 
 class UsageError(ValueError):
@@ -119,17 +119,14 @@ def main(words: Sequence[str] | None = None) -> int:
     output = arguments.output / "quick" if arguments.quick else arguments.output
     output.mkdir(parents=True, exist_ok=True)
     report = output / "report.md"
-    if report.is_file() and not report.read_bytes().startswith(f"# {TITLE}\n".encode()):
+    if report.is_file() and not report.read_bytes().startswith(f"# {_TITLE}\n".encode()):
         check_own(report)
     failures = [] if arguments.report_only else measure_all(arguments, groups, peers, output)
     with unpacked(output) as samples:
         measured = [read_measured(name, samples) for name in GROUPS]
-    write_whole(report, render_markdown(report_blocks(measured)))
-    for group in measured:
-        if group.name in groups:
-            print(f"\n{render_table(group.table())}")
-            for note in group.notes():
-                print(f"  {note.replace('**', '')}")
+    write_whole(report, markdown_text("bench/compare", {"title": _TITLE, "groups": measured}))
+    shown = [group for group in measured if group.name in groups]
+    print("\n" + screen_text("bench/compared_groups", {"groups": shown}, _SCREEN_WIDTH))
     print(f"\ncompare: {report}, samples beside it")
     for failure in failures:
         print(f"compare: failed: {failure}", file=sys.stderr)

@@ -7,16 +7,15 @@ import sys
 from collections.abc import Sequence
 from dataclasses import replace
 
-from plots.render.formats import size
-
 from benchmarks.compare.cores import on_cores
 from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant, training_entrant
 from benchmarks.compare.lines import Line, fastest, speed_line
 from benchmarks.compare.ppo import rate
+from benchmarks.compare.setting import Setting
 from benchmarks.compare.simulators import stepping_entrant, stepping_rate
-from benchmarks.targets.rows import OUTPUT
-from benchmarks.targets.setting import Setting
+from prl.launcher import OUTPUT
 from prl.measuring.estimates import speedup
+from prl.report.numbers import size
 
 TITLE = "Pong, 8 environments: steps/s of stepping alone and of PPO with preset atari, and PPO's peak memory"
 PEERS = ("ale-py", "Stable-Baselines3")
@@ -60,7 +59,7 @@ def _memory_lines(own: Taken, peer: str, others: Sequence[Taken]) -> list[Line]:
         return []
     ours, theirs = ([float(sample["peak_bytes"]) for sample in one.samples] for one in (own, least[0]))
     sizes = size(statistics.median(ours)), size(statistics.median(theirs))
-    return [Line(f"{own.work}, peak memory", peer, *sizes, speedup(theirs, ours), f"{peer} {least[0].variant}")]
+    return [Line(f"{own.work}, peak memory", peer, *sizes, speedup(theirs, ours), "", own.variant, least[0].variant)]
 
 
 def judge(taken: Sequence[Taken], peer: str) -> list[Line]:

@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from benchmarks.targets.rows import OUTPUT, Row, Sample
-from benchmarks.targets.setting import Setting
+from benchmarks.compare.setting import Setting
+from prl.bench.results import fastest, short_name
+from prl.interleave import Row, Sample
+from prl.launcher import OUTPUT, BenchmarkError
 
 OURS = "ours"
 # By the name that tables have: the program in benchmarks/peers, by which the Makefile installs it, too.
@@ -70,6 +72,15 @@ def training_entrant(setting: Setting, work: str, variant: str, arguments: str) 
     """A run of `prl train`; its sample is the record."""
     command = [str(setting.prl), "train", *arguments.split(), "--env", work, "--progress", "none", "--record", OUTPUT]
     return Entrant(work, OURS, variant, Row(f"{OURS}, {work}, {variant}", command, _without_command))
+
+
+def results_of(document: Sample) -> list[Sample]:
+    """The fastest repetition of each row in Google Benchmark's document. Raises BenchmarkError if a row did not run."""
+    results = fastest(document["benchmarks"])
+    for result in results:
+        if result.get("error_occurred"):
+            raise BenchmarkError(f"{short_name(result['name'])}: {result.get('error_message')}")
+    return results
 
 
 def of(taken: Sequence[Taken], work: str, side: str) -> list[Taken]:

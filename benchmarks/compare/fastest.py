@@ -10,11 +10,12 @@ from dataclasses import dataclass, replace
 
 from benchmarks.compare import ppo
 from benchmarks.compare.cores import on_cores
-from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant, training_entrant
+from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant, results_of, training_entrant
 from benchmarks.compare.lines import Line, speed_line
+from benchmarks.compare.setting import Setting
 from benchmarks.peers.equal_ppo import BATCHES, EPOCHS, HIDDEN
-from benchmarks.targets.rows import OUTPUT, Row, Sample, results_of
-from benchmarks.targets.setting import Setting
+from prl.interleave import Row, Sample
+from prl.launcher import OUTPUT
 
 TITLE = "The fastest peers: steps/s of whole rounds, and images/s of a gradient"
 PEERS = ("Rejax", "RLtools", "SBX", "Sample Factory", "PyTorch")

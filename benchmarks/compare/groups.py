@@ -9,22 +9,33 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Protocol
 
-from benchmarks.compare import atari, fastest, half_cheetah, ppo, sac_trpo, selection, simulators, stepping, tabular, tanh, user_module
+from benchmarks.compare import (
+    atari,
+    fastest,
+    half_cheetah,
+    ppo,
+    sac_trpo,
+    selection,
+    simulators,
+    stepping,
+    tabular,
+    tanh,
+    user_module,
+)
 from benchmarks.compare.entrants import PEERS, Entrant, Taken
 from benchmarks.compare.lines import Line, missing
 from benchmarks.compare.passes import CONTROL, launch_all
 from benchmarks.compare.reaching import CARTPOLE, PENDULUM
-from benchmarks.compare.report import Measured
-from prl.machine_load import LoadWatch
-from benchmarks.targets.setting import Setting
-from prl.study.machine.build import Build
-from prl.study.running.freshness import SCHEMA_VERSION, read_json, write_json
+from benchmarks.compare.report import Measured, PeerRun
+from benchmarks.compare.setting import Setting
 from prl import core_distance
 from prl.core_distance import CoreDistance
 from prl.interleave import control_rows
-from prl.measuring.control import control_text
+from prl.machine_load import LoadWatch
 from prl.own_files import check_own
 from prl.redaction import redacted
+from prl.study.machine.build import Build
+from prl.study.running.freshness import SCHEMA_VERSION, read_json, write_json
 
 KIND = "comparison"
 
@@ -98,8 +109,6 @@ def measure_by_pass(
     def write(taken: Sequence[Taken]) -> None:
         load, control = watch.load(), [[sample["rate"] for sample in one.samples] for one in taken if one.side == CONTROL]
         entrants = [asdict(one) for one in taken if one.side != CONTROL]
-        if name == "selection":  # plots/pages/manual.py shows these
-            document["lines"] = [line.document() for line in group.judge([one for one in taken if one.side != CONTROL], peer)]
         measured = {"load": {**load.document(), "text": load.text()}, "entrants": entrants, CONTROL: control}
         write_json(_file(output, name, peer), redacted(document | measured))
 
@@ -120,8 +129,7 @@ def measure_by_pass(
 def read_measured(name: str, output: Path) -> Measured:
     """What was measured of a group, now or earlier. Raises RecordError for a torn or foreign file."""
     group = GROUPS[name]
-    taken: dict[str, list[Taken]] = {}
-    circumstances: dict[str, str] = {}
+    peers = []
     lines = []
     for peer in group.PEERS:
         path = _file(output, name, peer)
@@ -129,12 +137,8 @@ def read_measured(name: str, output: Path) -> Measured:
             lines.append(missing("", peer, "not run"))
             continue
         document = read_json(path, KIND)
-        taken[peer] = [Taken(**entrant) for entrant in document["entrants"]]
-        lines += group.judge(taken[peer], peer)
-        machine, quick = document["machine"], "; --quick: too short to judge by" * document["quick"]
-        circumstances[peer] = (
-            f"{machine['cpu']}, {machine['usable_cores']} cores, commit {document['build']['commit']}; "
-            f"{document['load']['text']}{quick}"
-        ) + (f". {control_text(*document[CONTROL]).removesuffix('.')}" if CONTROL in document else "")
+        taken = [Taken(**entrant) for entrant in document["entrants"]]
+        peers.append(PeerRun(peer, taken, document))
+        lines += group.judge(taken, peer)
     lines += [missing("", peer, reason) for peer, reason in group.ELSEWHERE.items()]
-    return Measured(name, group.TITLE, taken, circumstances, lines)
+    return Measured(name, group.TITLE, peers, lines)

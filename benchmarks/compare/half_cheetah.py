@@ -12,7 +12,7 @@ from benchmarks.compare.cores import on_cores
 from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant, training_entrant
 from benchmarks.compare.lines import Line, speed_line
 from benchmarks.compare.ppo import rate
-from benchmarks.targets.setting import Setting
+from benchmarks.compare.setting import Setting
 
 TITLE = "PPO on HalfCheetah-v5 with CleanRL's settings, 8 environments, steps/s"
 PEERS = ("Stable-Baselines3",)

@@ -4,54 +4,36 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from statistics import median
-from typing import Any
 
 from benchmarks.compare.entrants import Taken
-from benchmarks.targets.rows import Sample
-from benchmarks.targets.target import estimate_document
-from plots.render.blocks import Row, Table
-from plots.render.formats import NOTHING, interval, number, whole
+from prl.interleave import Sample
 from prl.measuring.decisions import compared
 from prl.measuring.estimates import fastest_over_fastest
+from prl.report.numbers import Number, whole
 from prl.statistics import Estimate
 
-COLUMNS = ("work", "peer", "ours", "peer's", "ours better, times", "95 % interval", "n", "verdict and variants, or why there is none")
 # With no passes held out, all of them choose the variants and give the speedup, whose interval is widened for the choice.
 NONE_HELD_OUT = 0
 
 
 @dataclass(frozen=True)
 class Line:
-    """`ratio` is above 1 where ours is better; None where the peer has no figure, with the reason in `remark`."""
+    """`ratio` is above 1 where prl is better. It is None where the peer has no figure, and `remark` then says why."""
 
     work: str
     peer: str
-    own: str
-    other: str
+    own: Number | None
+    other: Number | None
     ratio: Estimate | None
     remark: str
     own_variant: str = ""
     peer_variant: str = ""
 
-    def document(self) -> dict[str, Any]:
-        fields = asdict(self)
-        del fields["ratio"]
-        return fields | estimate_document(self.ratio)
 
-    def row(self) -> Row:
-        r = self.ratio
-        figures = (NOTHING, NOTHING, "0") if r is None else (number(r.value), interval(r), str(r.n))
-        return Row((self.work, self.peer, self.own, self.other, *figures, self.remark))
-
-
-def table(identifier: str, title: str, lines: Sequence[Line]) -> Table:
-    return Table(identifier, title, COLUMNS, tuple(line.row() for line in lines), frozenset({2, 3, 4, 5, 6}))
-
-
-def missing(work: str, peer: str, reason: str, own: str = NOTHING) -> Line:
-    return Line(work, peer, own, NOTHING, None, reason)
+def missing(work: str, peer: str, reason: str, own: Number | None = None) -> Line:
+    return Line(work, peer, own, None, None, reason)
 
 
 def _rates(variants: Sequence[Taken], rate: Callable[[Sample], float]) -> dict[str, list[float]]:
@@ -82,9 +64,8 @@ def speed_line(work: str, peer: str, own: Sequence[Taken], others: Sequence[Take
         raise ValueError(f"{work}: the suite's own launches are missing")
     if not theirs:
         return missing(work, peer, next(other.failure for other in others if other.failure), whole(max(map(median, ours.values()))))
-    # Earlier releases timed only the chosen variants after the first passes, so their samples hold those passes out.
+    # In some stored samples only the chosen variants ran after the first passes, which must then be held out.
     all_ran_throughout = len({len(rates) for rates in (*ours.values(), *theirs.values())}) == 1
     chosen, other, ratio = fastest_over_fastest(ours, theirs, NONE_HELD_OUT if all_ran_throughout else None)
     our_speed, their_speed = _speeds_with_ratio(ours[chosen], theirs[other], ratio)
-    remark = f"{compared(ratio).value}; ours {chosen}; {peer} {other}".rstrip()
-    return Line(work, peer, whole(our_speed), whole(their_speed), ratio, remark, chosen, other)
+    return Line(work, peer, whole(our_speed), whole(their_speed), ratio, compared(ratio).value, chosen, other)

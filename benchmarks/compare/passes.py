@@ -8,7 +8,7 @@ from pathlib import Path
 from benchmarks.compare.entrants import OURS, PEERS, Entrant, Taken, why_it_failed
 from benchmarks.compare.fastest import rate
 from benchmarks.compare.lines import NONE_HELD_OUT
-from benchmarks.targets.setting import Setting
+from benchmarks.compare.setting import Setting
 from prl.core_distance import CoreDistance
 from prl.interleave import Row, Sample, interleaved_passes
 from prl.measuring.series import Question, Speedup

@@ -7,11 +7,12 @@ use one thread or two; the first round and what comes before it are not counted.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from statistics import fmean
 
 from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant, training_entrant
 from benchmarks.compare.lines import Line, speed_line
-from benchmarks.targets.rows import Sample, phase_seconds
-from benchmarks.targets.setting import Setting
+from benchmarks.compare.setting import Setting
+from prl.interleave import Sample
 
 TITLE = "PPO with document D4's settings, steps/s"
 PEERS = ("Stable-Baselines3", "CleanRL", "RLlib", "TorchRL")
@@ -37,7 +38,8 @@ def rate(sample: Sample) -> float:
     if "round_seconds" in sample:
         seconds = sample["round_seconds"]
         return float(sample["steps_per_round"]) * len(seconds) / sum(seconds)
-    return float(sample["configuration"]["steps_per_round"]) / phase_seconds(sample["seconds"], "total")
+    round_seconds = fmean(float(counted["total"]) for counted in sample["seconds"]["rounds"])
+    return float(sample["configuration"]["steps_per_round"]) / round_seconds
 
 
 def judge(taken: Sequence[Taken], peer: str) -> list[Line]:

@@ -16,12 +16,12 @@ from statistics import median
 
 from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant, training_entrant
 from benchmarks.compare.lines import Line, missing
+from benchmarks.compare.setting import Setting
 from benchmarks.peers.fast_preset import ADJUSTED, FAST
 from benchmarks.peers.training import EVALUATION_EPISODES, GOALS, PUBLISHED
-from benchmarks.targets.rows import Sample
-from benchmarks.targets.setting import Setting
-from plots.render.formats import number, whole
+from prl.interleave import Sample
 from prl.measuring.estimates import speedup
+from prl.report.numbers import number, whole
 
 
 def own_options(environment: str, seed: int) -> str:
@@ -86,15 +86,15 @@ class Reaching:
 
 
 def arrival_lines(environment: str, peer: str, variant: str, own: Sequence[Arrival], theirs: Sequence[Arrival]) -> list[Line]:
-    counts = [f"{sum(a.reached for a in side)}/{len(side)} reached" for side in (own, theirs)]
-    remark = f"{variant}: ours {counts[0]}, {peer} {counts[1]}"
+    counts = [f"{sum(a.reached for a in side)} of {len(side)}" for side in (own, theirs)]
+    remark = f"seeds at the target: prl {counts[0]}, {peer} {counts[1]}"
     own_seconds, seconds = [a.seconds for a in own], [a.seconds for a in theirs]
     own_steps, steps = [a.steps for a in own], [a.steps for a in theirs]
     return [
         Line(f"{environment}, seconds", peer, number(median(own_seconds)), number(median(seconds)),
-             speedup(seconds, own_seconds), remark),
+             speedup(seconds, own_seconds), remark, peer_variant=variant),
         Line(f"{environment}, steps", peer, whole(median(own_steps)), whole(median(steps)),
-             speedup(steps, own_steps), remark),
+             speedup(steps, own_steps), remark, peer_variant=variant),
     ]  # fmt: skip
 
 

@@ -9,8 +9,8 @@ from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant, 
 from benchmarks.compare.lines import Line, missing, speed_line
 from benchmarks.compare.ppo import rate
 from benchmarks.compare.reaching import arrival, arrival_lines
+from benchmarks.compare.setting import Setting
 from benchmarks.peers.training import EVALUATION_EPISODES, GOALS, SAC_EVALUATION_STEPS, SAC_STEPS
-from benchmarks.targets.setting import Setting
 
 TITLE = "SAC on Pendulum-v1 and TRPO on HalfCheetah-v5: steps/s with preset zoo, and SAC with preset fast to -200"
 PEERS = ("Stable-Baselines3",)

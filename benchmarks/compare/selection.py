@@ -14,7 +14,7 @@ from pathlib import Path
 from benchmarks.compare import fastest
 from benchmarks.compare.cores import on_cores
 from benchmarks.compare.entrants import Entrant, peer_entrant
-from benchmarks.targets.setting import Setting
+from benchmarks.compare.setting import Setting
 
 TITLE = "A selection to choose a library by: steps/s, and images/s of a gradient"
 ELSEWHERE: dict[str, str] = {}

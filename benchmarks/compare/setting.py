@@ -1,4 +1,4 @@
-"""What the targets are measured with."""
+"""The programs and cores that a comparison runs with."""
 
 from __future__ import annotations
 
@@ -13,4 +13,3 @@ class Setting:
     peer_python: Path
     quick: bool  # shorter rounds, to see that everything runs
     usable_cores: int  # as the programs count them: a container's quota may undercut the affinity
-    prl_before: Path | None = None  # an earlier build to compare with

@@ -13,10 +13,11 @@ from dataclasses import replace
 from pathlib import Path
 
 from benchmarks.compare.cores import on_cores
-from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant
+from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant, results_of
 from benchmarks.compare.lines import Line, speed_line
-from benchmarks.targets.rows import OUTPUT, Row, Sample, results_of
-from benchmarks.targets.setting import Setting
+from benchmarks.compare.setting import Setting
+from prl.interleave import Row, Sample
+from prl.launcher import OUTPUT
 
 TITLE = "Real simulators alone, 8 environments, steps/s"
 PEERS = ("EnvPool", "Gymnasium")

@@ -10,10 +10,11 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant
+from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant, results_of
 from benchmarks.compare.lines import Line, speed_line
-from benchmarks.targets.rows import OUTPUT, Row, Sample, results_of
-from benchmarks.targets.setting import Setting
+from benchmarks.compare.setting import Setting
+from prl.interleave import Row, Sample
+from prl.launcher import OUTPUT
 
 TITLE = "Environments alone, steps/s"
 ENVIRONMENTS = ("CartPole-v1", "Pendulum-v1")

@@ -7,7 +7,7 @@ from dataclasses import replace
 from benchmarks.compare import fastest
 from benchmarks.compare.cores import on_cores
 from benchmarks.compare.entrants import Entrant, peer_entrant
-from benchmarks.targets.setting import Setting
+from benchmarks.compare.setting import Setting
 from prl.modes import TABULAR
 
 TITLE = "Q-learning and SARSA on Gymnasium's Taxi: steps/s"

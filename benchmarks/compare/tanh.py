@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from benchmarks.compare import fastest
 from benchmarks.compare.entrants import Entrant
-from benchmarks.targets.setting import Setting
+from benchmarks.compare.setting import Setting
 
 TITLE = "The fastest peer with tanh networks: steps/s of whole rounds"
 PEERS = ("Rejax",)

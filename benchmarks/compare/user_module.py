@@ -13,7 +13,7 @@ from pathlib import Path
 from benchmarks.compare import fastest
 from benchmarks.compare.cores import on_cores
 from benchmarks.compare.entrants import Entrant, peer_entrant
-from benchmarks.targets.setting import Setting
+from benchmarks.compare.setting import Setting
 
 TITLE = "PPO with the same PyTorch module on both sides, steps/s"
 PEERS = ("Stable-Baselines3",)

@@ -16,16 +16,18 @@ from pathlib import Path
 from typing import Any
 
 from benchmarks.ending import end_with
-from benchmarks.limits.document import FILE, Limits, Sample, machine_of, machine_text, read_limits, samples_of
-from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks, launches, run_launch
+from prl.bench.filters import select
+from prl.bench.limits.document import FILE, Limits, Sample, machine_of, machine_text, read_limits, samples_of
+from prl.bench.passes import Launched
+from prl.bench.programs import Benchmark, find_benchmarks, launches, repeated
+from prl.bench.table import rate
+from prl.launcher import BenchmarkError
 from prl.machine_load import LoadWatch
-from benchmarks.regress.revisions import ROOT
-from benchmarks.repetitions import repeated
-from benchmarks.run_all import select
-from benchmarks.table import rate_text, short_name, time_text
-from prl.text_table import text_table
+from prl.report.numbers import duration, fixed
+from prl.report.pages import screen_text
+from prl.report.tables import Row, Table
+from prl.suite import SUITE
 
-_TIMEOUT_SECONDS = 600.0
 _REPETITIONS = 20
 _MIN_SECONDS = 0.01
 _PROVENANCE = ("commit", "source_digest", "compiler", "flags", "libtorch", "onetbb", "mpi")
@@ -34,7 +36,7 @@ _PROVENANCE = ("commit", "source_digest", "compiler", "flags", "libtorch", "onet
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="benchmarks.limits", description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--filter", default=".", metavar="REGEX", help="measure only names that contain a match of this regex")
-    parser.add_argument("--build", type=Path, default=ROOT / "build", metavar="DIR", help="default: build")
+    parser.add_argument("--build", type=Path, default=SUITE / "build", metavar="DIR", help="default: build")
     parser.add_argument("--output", type=Path, default=FILE, metavar="FILE", help="default: results/limits/limits.json")
     return parser.parse_args()
 
@@ -47,21 +49,13 @@ def measure(chosen: list[Benchmark]) -> tuple[dict[str, Sample], dict[str, dict[
     for program in dict.fromkeys(b.program for b in chosen):
         group = [b for b in chosen if b.program == program]
         print(f"limits: {program.name}: {len(group)} measurements", flush=True)
-        for launch in launches(group):
-            try:
-                document = run_launch(launch, repeated(launch, _REPETITIONS, _MIN_SECONDS), _TIMEOUT_SECONDS)
-            except BenchmarkError as error:
-                failures.append(str(error))
-                continue
-            measured = samples_of(document["benchmarks"])
-            samples |= measured
-            build = {key: str(document["context"].get(key, "")) for key in _PROVENANCE}
-            provenance |= dict.fromkeys(measured, build)
-            failures += [
-                f"{short_name(result['name'])}: {result.get('error_message')}"
-                for result in document["benchmarks"]
-                if result.get("error_occurred")
-            ]
+        launched = Launched()
+        for rows in launches(group):
+            launched.run(rows, repeated(rows, _REPETITIONS, _MIN_SECONDS))
+        measured = samples_of(launched.results)
+        samples |= measured
+        provenance |= dict.fromkeys(measured, {key: str(launched.context.get(key, "")) for key in _PROVENANCE})
+        failures += launched.failures
     return samples, provenance, failures
 
 
@@ -70,15 +64,16 @@ def _by_number(name: str) -> list[tuple[str, int]]:
     return [(words, int(number or 0)) for words, number in re.findall(r"([^\d]+)(\d*)", name)]
 
 
-def table(samples: Mapping[str, Sample]) -> str:
-    """The best repetition, which is what counts as the limit, and how far below the worst one is."""
-    rows = [("limit", "time", "rate", "worst")]
-    for name, sample in sorted(samples.items(), key=lambda item: _by_number(item[0])):
+def table(samples: Mapping[str, Sample]) -> Table:
+    """The best repetition, which counts as the limit, and how far the worst one is below it."""
+    rows = []
+    for name in sorted(samples, key=_by_number):
+        sample = samples[name]
         best = min(sample.seconds)
-        rate = rate_text(max(sample.rates), sample.unit) if sample.rates else ""
-        spread = 1 - best / max(sample.seconds)
-        rows.append((name.removeprefix("limit/"), time_text(best), rate, f"-{100 * spread:.0f} %"))
-    return text_table(rows, range(1, 4))
+        best_rate = rate(max(sample.rates), sample.unit) if sample.rates else None
+        shortfall = fixed(1 - best / max(sample.seconds), 0, 100, "%")
+        rows.append(Row([name.removeprefix("limit/"), duration(best), best_rate, shortfall]))
+    return Table("limits", ("limit", "shortest time", "best rate", "slowest repetition, below the best"), rows)
 
 
 def earlier_limits(path: Path, machine: Mapping[str, Any]) -> Limits | None:
@@ -103,7 +98,7 @@ def main() -> int:
         busy = load.busy or kept.busy
         limits = Limits(machine, {**kept.provenance, **provenance}, busy, {**kept.samples, **samples}, load.steal)
         limits.write(arguments.output)
-        print(f"\n{table(samples)}\n\nlimits: {load.text()}\nlimits: written to {arguments.output}")
+        print("\n" + screen_text("bench/limits", {"table": table(samples), "load": load, "path": arguments.output}))
     for failure in failures:
         print(f"limits: failed: {failure}", file=sys.stderr)
     return 1 if failures else 0

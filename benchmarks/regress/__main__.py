@@ -21,7 +21,7 @@ import sys
 import traceback
 from pathlib import Path
 
-from benchmarks.programs import BenchmarkError
+from prl.launcher import BenchmarkError
 from benchmarks.regress.batches import LOOKS, MeasureSetting
 from benchmarks.regress.building import BuildSetting
 from benchmarks.regress.check import FailedRowsError, Request, check_counts, declare_counts, run_check

@@ -16,9 +16,9 @@ from benchmarks.regress.footprint import START_UP
 from benchmarks.regress.interleaving import Sides, Turns
 from benchmarks.regress.paired_turns import LONG_FACTOR, LongTurns, PairedTurns
 from benchmarks.regress.verdicts import FAILED, Finding
+from prl.interleave import clock
 from prl.machine_load import speed_note
 from prl.statistics import Estimate
-from prl.study.running.progress import clock
 
 _TELL_EVERY = 5
 LOOKS = 4  # at each batch, and one more before them where it may stop early

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from benchmarks.programs import BenchmarkError
+from prl.launcher import BenchmarkError
 from benchmarks.regress.revisions import ROOT, short_commit
 
 PRESET = "release"
@@ -49,9 +49,8 @@ class Side:
 
 
 def _jobs_that_fit() -> int:
-    """The compilers that the cores, the CPU quota and the memory allow. An installed suite lacks the script."""
-    script = ROOT / "tools" / "jobs.sh"
-    return int(subprocess.check_output(["bash", script])) if script.exists() else 1
+    """The compilers that the cores, the CPU quota and the memory allow."""
+    return int(subprocess.check_output(["bash", ROOT / "tools" / "jobs.sh"]))
 
 
 @dataclass(frozen=True)

@@ -3,38 +3,47 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 from statistics import median
 from typing import Any
 
-from benchmarks.programs import BenchmarkError
-from benchmarks.regress.annotations import verdict_annotation
 from benchmarks.regress.batches import Batches, MeasureSetting, run_batches, shared_drift
 from benchmarks.regress.building import FOLDER, STEADY_LOOPS, BuildSetting, Side, build_side
 from benchmarks.regress.counting import count_side, count_tree
 from benchmarks.regress.counts import EXPECTED, CountRow, compare_counts, is_cost, read_expected, write_expected
-from benchmarks.regress.decision import LEAST_ROUNDS
 from benchmarks.regress.history import append_line, file_of
 from benchmarks.regress.intended import Intention, in_force, read_intended
 from benchmarks.regress.interleaving import Sides
+from benchmarks.regress.outcome import Circumstances, Outcome
 from benchmarks.regress.quick_set import GATED_PROGRAMS
-from prl.machine_load import Load, LoadWatch
 from benchmarks.regress.record import Check, SavedBase, read_base, write_record
-from benchmarks.regress.report import Outcome, as_markdown, as_text, headline
+from benchmarks.regress.report import as_markdown, as_text, verdict_annotation
 from benchmarks.regress.revisions import (
-    ROOT, Revision, check_out, commit_of, default_base, git, is_modified, named_base, named_head, short_commit, tree_commit,
+    ROOT,
+    Revision,
+    check_out,
+    commit_of,
+    default_base,
+    git,
+    is_modified,
+    named_base,
+    named_head,
+    short_commit,
+    tree_commit,
 )
 from benchmarks.regress.same_code import same_programs
 from benchmarks.regress.selection import Selection, edited_programs, rows_of, select_rows, wanted_rows, worth_timing
 from benchmarks.regress.untimed import compare_untimed
-from benchmarks.regress.verdicts import ACCEPTED, FAILED, Finding
-from prl.study.machine.build import BuildError, describe_build
-from prl.study.running.freshness import write_whole
+from benchmarks.regress.verdicts import FAILED, Finding
+from prl.launcher import BenchmarkError
+from prl.machine_load import Load, LoadWatch
 from prl.own_files import check_own
 from prl.redaction import Redaction, rewritten
+from prl.study.machine.build import BuildError, describe_build
+from prl.study.running.freshness import write_whole
 
 
 class FailedRowsError(BenchmarkError):
@@ -166,23 +175,13 @@ def keep_history(described: dict[str, Any], base_commit: str, batches: Batches, 
     return path
 
 
-def notes_of(
-    request: Request, base: dict[str, Any], head: dict[str, Any], title: str, new: tuple[str, ...]
-) -> list[str]:
-    setting = request.measure
-    notes = [f"base {short_commit(base['commit'])} ({title}), head {short_commit(head['commit'])}; {setting.rounds} rounds a batch"]
-    if setting.stop_early:
-        notes.append("a benchmark without an interval passed early, because most of its rounds were within the threshold")
-    if setting.rounds < LEAST_ROUNDS:
-        notes.append(f"the verdicts on time are unreliable with fewer than {LEAST_ROUNDS} rounds")
-    without_paths = Redaction().without_paths
-    for key in ("compiler", "flags", "libraries"):
-        # A saved record has no paths.
-        if key in base and rewritten(base[key], without_paths) != rewritten(head[key], without_paths):
-            notes.append(f"{key} differ: base {base[key]}, head {head[key]}")
-    if new:
-        notes.append(f"new in head, not compared: {', '.join(new)}")
-    return notes
+def _differing(base: Mapping[str, Any], head: Mapping[str, Any]) -> dict[str, tuple[Any, Any]]:
+    without_paths = Redaction().without_paths  # a saved record has no paths
+    return {
+        key: (base[key], head[key])
+        for key in ("compiler", "flags", "libraries")
+        if key in base and rewritten(base[key], without_paths) != rewritten(head[key], without_paths)
+    }
 
 
 def run_check(request: Request) -> bool:
@@ -227,50 +226,44 @@ def compare_built(
         if request.skip_same_code and base_side.commit != head_side.commit:
             programs = {head_side.prl, head_side.steady_loops, *(row.program for row in selection.sides.head)}
             same = same_programs(base_side, head_side, programs)
-    notes = notes_of(request, dict(check.base), dict(check.head), title, ())
+    commits = short_commit(base.commit), short_commit(head_side.commit)
+    circumstances = Circumstances(*commits, title, request.measure, _differing(check.base, check.head))
     rows: list[CountRow] = []
     counted = 0
     if request.counts:
         both_same = {head_side.prl, head_side.steady_loops} <= same
-        rows, counted, said = compare_sides(head_side if both_same else base_side, base, head_side, check)
-        notes += said + compare_untimed(check, base_side, head_side, same, request.build)
+        rows, counted = compare_sides(head_side if both_same else base_side, base, head_side, check, circumstances)
+        circumstances.instructions = compare_untimed(check, base_side, head_side, same, request.build)
     sides, skipped = worth_timing(selection.sides, same, intended)
     check.findings += skipped
-    batches = _time_rows(request, sides, base, check, notes) if sides.head else None
+    batches = _time_rows(request, sides, base, check, circumstances) if sides.head else None
     intended = [*intended, *request.accepted]
-    outcome = Outcome(batches, request.measure.threshold, rows, counted, notes, check.findings, intended, request.strict)
-    for entry in outcome.intended:
-        if entry.kind != ACCEPTED:
-            continue
-        if not any(map(entry.covers, outcome.named(ACCEPTED) + outcome.slower)):
-            notes.append(f"a slowdown of `{entry.rows}` is accepted, but no such row was slower")
-        else:
-            limit = "without an upper limit" if entry.at_most is None else f"up to {entry.at_most:g} %"
-            notes.append(f"a slowdown of `{entry.rows}` is accepted {limit}")
+    threshold = request.measure.threshold
+    outcome = Outcome(batches, threshold, rows, counted, check.findings, intended, request.strict, circumstances)
     check.findings = outcome.rows
     check.regressions = outcome.slower
     check.seconds = time.monotonic() - started
     return outcome, check
 
 
-def _time_rows(request: Request, sides: Sides, base: Revision | SavedBase, check: Check, notes: list[str]) -> Batches:
+def _time_rows(
+    request: Request, sides: Sides, base: Revision | SavedBase, check: Check, circumstances: Circumstances
+) -> Batches:
     watch = LoadWatch()
     batches = run_batches(sides, request.measure, base.seconds if isinstance(base, SavedBase) else {})
     load = watch.load()
-    notes.append(load.text())
     check.first, check.second, check.load = batches.first, batches.second, load.document()
-    if names := ", ".join(batches.by_long_pairs):
-        notes.append(f"the figures of {names} are from long repetitions; short ones showed no clear slowdown, so look for a stall")
-    if speed := shared_drift(batches):
-        notes.append(speed)
+    circumstances.load = load
+    circumstances.drift = shared_drift(batches)
     if request.history and batches.first:
-        notes.append(f"a line was added to {keep_history(dict(check.head), base.commit, batches, request.measure, load)}")
+        circumstances.history = keep_history(dict(check.head), base.commit, batches, request.measure, load)
     return batches
 
 
 def compare_sides(
-    base_side: Side | None, base: Revision | SavedBase, head_side: Side, check: Check
-) -> tuple[list[CountRow], int, list[str]]:
+    base_side: Side | None, base: Revision | SavedBase, head_side: Side, check: Check, circumstances: Circumstances
+) -> tuple[list[CountRow], int]:
+    """The counts that differ, and how many were compared."""
     say("counting bytes, messages, updates, allocations")
     head = count_side(head_side, strict=False)
     check.findings += [Finding(name, FAILED, f"in head: {why}") for name, why in head.failures.items()]
@@ -284,10 +277,9 @@ def compare_sides(
     rows, new = without_new(compare_counts(counts, head.counts, declared_by(head_side)))
     # Costs get findings of their own, and the counts of a run that failed are not gone.
     rows = [row for row in rows if not is_cost(row.name) and (row.head is not None or not head.failures)]
-    notes = [*head.notes, *(f"of the base: {note}" for note in said if note not in head.notes)]
-    if new:
-        notes.append(f"{new} counts that the base does not have, not compared")
-    return rows, len(head.counts) - new, notes
+    circumstances.uncounted = {"head": head.notes, "base": [note for note in said if note not in head.notes]}
+    circumstances.new_counts = new
+    return rows, len(head.counts) - new
 
 
 def declared_by(side: Side) -> dict[str, int] | None:
@@ -312,8 +304,8 @@ def check_counts(request: Request) -> bool:
     expected = read_expected()
     counted = count_tree(request.head_build)
     rows, new = without_new(compare_counts(dict(expected), counted.counts))
-    notes = [f"{new} counts are not in counts.json yet: declare them with --write-counts"] if new else []
-    outcome = Outcome(None, request.measure.threshold, rows, len(counted.counts), notes)
+    circumstances = Circumstances(new_counts=new)
+    outcome = Outcome(None, request.measure.threshold, rows, len(counted.counts), circumstances=circumstances)
     print(as_text(outcome), flush=True)
     _annotate(request, outcome)
     return outcome.red
@@ -333,6 +325,6 @@ def finish(request: Request, outcome: Outcome, check: Check) -> bool:
         record = record.with_name("record-against-base.json")  # the same call again has to find the same base
     write_record(record, check)
     write_whole(request.output / "report.md", Redaction().without_paths(as_markdown(outcome)))
-    print(f"\n{headline(outcome)}\n\n{as_text(outcome)}\nregress: samples and table in {request.output}", flush=True)
+    print(f"\n{as_text(outcome)}\nregress: samples and table in {request.output}", flush=True)
     _annotate(request, outcome)
     return outcome.red

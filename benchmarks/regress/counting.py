@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 
-from benchmarks.programs import BenchmarkError
+from prl.launcher import BenchmarkError
 from benchmarks.regress.building import Side
 from benchmarks.regress.loop_counts import count_loops, count_rank_loops
 from benchmarks.regress.run_counts import CELLS, count_run, count_runs
@@ -43,7 +43,7 @@ def count_side(side: Side, strict: bool) -> Counted:
             if strict:
                 raise
             counted.failures[name] = str(error)
-            counted.notes.append(f"not counted: {error}")
+            counted.notes.append(str(error))
     return counted
 
 

@@ -11,22 +11,28 @@ Exit status: 0, 2 on bad input.
 from __future__ import annotations
 
 import argparse
-import sys
 from collections.abc import Sequence
 from datetime import datetime
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
+from matplotlib.figure import Figure as Drawing
 from matplotlib.ticker import FuncFormatter, MaxNLocator
 
-from benchmarks.programs import BenchmarkError
+from benchmarks.ending import end_with
 from benchmarks.regress.history import FOLDER, read_history
-from benchmarks.table import SECONDS, time_text
+from prl.bench.limits.share_figure import time_tick
+from prl.bench.pictures import svg_of
+from prl.launcher import BenchmarkError
+from prl.own_files import check_own
+from prl.report.figures import Figure
+from prl.report.figures.drawing import BLUE, GREY
+from prl.report.numbers import duration
+from prl.report.records import describe_machine
 from prl.study.running.freshness import write_whole
-from prl.report.figures.drawing import BLUE, GREY, style, svg_bytes
-from prl.own_files import ForeignFileError, check_own
 
 _COLUMNS = 3
 _PANEL_INCHES = (3.3, 1.62)  # labels included
@@ -64,11 +70,6 @@ def title_of(name: str) -> str:
     return f"{name[:cut]}\n{name[cut:]}"
 
 
-def _tick(value: float) -> str:
-    unit = next((unit for unit in ("s", "ms", "us") if value >= SECONDS[unit]), "ns")
-    return f"{value / SECONDS[unit]:g} {unit}" if value > 0 else "0"
-
-
 def _panel(axes: Axes, lines: Sequence[Line], name: str) -> None:
     points = [
         (x, line["medians_seconds"][name], line["busy"])
@@ -81,12 +82,12 @@ def _panel(axes: Axes, lines: Sequence[Line], name: str) -> None:
     bases = bases_of(lines, name)
     axes.plot(list(bases), list(bases.values()), linestyle="none", marker="_", markersize=10, markeredgewidth=1.6, color=GREY)
     last = points[-1]
-    axes.annotate(time_text(last[1]), last[:2], xytext=(6, 0), textcoords="offset points", fontsize=7.5, va="center")
+    axes.annotate(str(duration(last[1])), last[:2], xytext=(6, 0), textcoords="offset points", fontsize=7.5, va="center")
     axes.set_title(title_of(name), fontsize=7.5, fontweight="normal", pad=3)
     axes.set_ylim(0, 1.25 * max([*(y for _, y, _ in points), *bases.values()]))
     axes.set_xlim(-0.4, len(lines) - 0.3)
     axes.yaxis.set_major_locator(MaxNLocator(3))
-    axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: _tick(value)))
+    axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: time_tick(value)))
     axes.tick_params(labelsize=7)
 
 
@@ -97,33 +98,32 @@ def _name_commits(axes: Axes, lines: Sequence[Line]) -> None:
     axes.set_xticks(places, [lines[x]["commit"][:7] for x in places], rotation=90, fontsize=6.5, fontfamily="monospace")
 
 
-def history_figure(lines: Sequence[Line]) -> bytes:
-    """SVG. `lines` has one at least."""
+def history_figure(lines: Sequence[Line]) -> Drawing:
+    """`lines` has one at least."""
     names = names_of(lines)
     rows = -(-len(names) // _COLUMNS)
     machine = lines[-1]["machine"]
     height = rows * _PANEL_INCHES[1] + _TOP_INCHES + _BOTTOM_INCHES
-    with style("benchmark_history"):
-        drawing, panels = plt.subplots(rows, _COLUMNS, figsize=(_COLUMNS * _PANEL_INCHES[0], height), squeeze=False)
-        drawing.subplots_adjust(
-            left=0.07, right=0.94, top=1 - _TOP_INCHES / height, bottom=_BOTTOM_INCHES / height, wspace=0.42, hspace=0.6
-        )
-        flat = [axes for row in panels for axes in row]
-        for index, axes in enumerate(flat):
-            if index >= len(names):
-                axes.set_visible(False)
-                continue
-            _panel(axes, lines, names[index])
-            if index + _COLUMNS < len(names):
-                axes.set_xticks(range(len(lines)), [])
-            else:
-                _name_commits(axes, lines)
-        title = f"{machine['cpu']}, {machine['usable_cores']} cores, {machine['instruction_set']}"
-        drawing.text(
-            0.02, 1 - 0.2 / height, f"Time of an iteration by commit: {title}", fontsize=10.5, fontweight="bold"
-        )
-        drawing.text(0.02, 1 - 0.4 / height, _LEGEND, fontsize=8, color=GREY)
-        return svg_bytes(drawing)
+    drawing, panels = plt.subplots(rows, _COLUMNS, figsize=(_COLUMNS * _PANEL_INCHES[0], height), squeeze=False)
+    drawing.subplots_adjust(
+        left=0.07, right=0.94, top=1 - _TOP_INCHES / height, bottom=_BOTTOM_INCHES / height, wspace=0.42, hspace=0.6
+    )
+    flat = [axes for row in panels for axes in row]
+    for index, axes in enumerate(flat):
+        if index >= len(names):
+            axes.set_visible(False)
+            continue
+        _panel(axes, lines, names[index])
+        if index + _COLUMNS < len(names):
+            axes.set_xticks(range(len(lines)), [])
+        else:
+            _name_commits(axes, lines)
+    title = describe_machine({"machine": machine, "build": machine})
+    drawing.text(
+        0.02, 1 - 0.2 / height, f"Time of an iteration by commit: {title}", fontsize=10.5, fontweight="bold"
+    )
+    drawing.text(0.02, 1 - 0.4 / height, _LEGEND, fontsize=8, color=GREY)
+    return drawing
 
 
 def draw(history: Path, output: Path) -> None:
@@ -131,7 +131,7 @@ def draw(history: Path, output: Path) -> None:
     lines = by_commit(read_history(history))
     if not lines:
         raise BenchmarkError(f"{history} is empty")
-    write_whole(output, history_figure(lines))
+    write_whole(output, svg_of(Figure("benchmark_history", partial(history_figure, lines))))
     print(f"{len(lines)} runs drawn in {output}")
 
 
@@ -153,11 +153,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except (BenchmarkError, ForeignFileError) as error:
-        print(f"benchmark_history: {error}", file=sys.stderr)
-        sys.exit(2)
-    except OSError as error:
-        print(f"benchmark_history: {error.filename}: {error.strerror}", file=sys.stderr)
-        sys.exit(2)
+    end_with("benchmark_history", main, (BenchmarkError,), "finished figures are written")

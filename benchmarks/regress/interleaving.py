@@ -18,11 +18,14 @@ from dataclasses import dataclass
 from itertools import groupby
 from typing import Any
 
-from benchmarks.programs import Benchmark, BenchmarkError, launches, run_launch
+from prl.bench.programs import Benchmark, launches, run_launch
+from prl.launcher import BenchmarkError
 from benchmarks.regress.footprint import START_UP, start_up_seconds
 from benchmarks.regress.verdicts import FAILED, NEW, NOT_RUN, Finding
-from benchmarks.repetitions import REPETITIONS, fastest, repeated
-from benchmarks.table import SECONDS, short_name, was_not_run
+from prl.bench.options import REPETITIONS
+from prl.bench.results import fastest
+from prl.bench.programs import repeated
+from prl.bench.results import SECONDS, short_name, was_not_run
 from prl.measuring.series import order_of_pass
 
 _TIMEOUT_SECONDS = 600.0

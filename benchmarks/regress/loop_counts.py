@@ -12,7 +12,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from benchmarks.programs import BenchmarkError, mpirun
+from prl.launcher import BenchmarkError
+from prl.bench.programs import mpirun
 from prl.launcher import one_host_environment
 
 # Of the counted loops; the suite allocates before it trains and never while it does.

@@ -18,15 +18,14 @@ import time
 from collections.abc import Mapping, Sequence
 from statistics import fmean, median
 
-from plots.render.formats import SECONDS
-
-from benchmarks.programs import Benchmark, run_launch
 from benchmarks.regress.footprint import START_UP
 from benchmarks.regress.interleaving import Sides, Turns, sides_in_turn
 from benchmarks.regress.pairing import Repetitions, SideFailedError, measured_repetitions, run_duet, run_in_turns
 from benchmarks.regress.verdicts import FAILED, Finding
 from benchmarks.regress.waiting import WaitingWatch
-from benchmarks.repetitions import REPETITIONS
+from prl.bench.options import REPETITIONS
+from prl.bench.programs import Benchmark, run_launch
+from prl.bench.results import SECONDS
 from prl.launcher import BenchmarkError
 
 _TIMED_BY_THE_WALL = re.compile(r"/(real_time|manual_time)(/|$)")

@@ -15,8 +15,8 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
 
-from benchmarks.programs import Benchmark, launch_command
-from benchmarks.repetitions import is_measurement
+from prl.bench.programs import Benchmark, launch_command
+from prl.bench.results import is_measurement
 from prl.launcher import OUTPUT, BenchmarkError, Child
 from prl.measuring.turn_taking import REPETITIONS, Launch, TurnTaking
 

@@ -9,7 +9,7 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
-from benchmarks.programs import BenchmarkError
+from prl.launcher import BenchmarkError
 from benchmarks.regress.intended import Intention
 from benchmarks.regress.verdicts import NOT_RUN, NOT_SLOWER, SAME_CODE, Finding
 from prl.study.running.freshness import write_json

@@ -9,7 +9,7 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-from benchmarks.programs import BenchmarkError
+from prl.launcher import BenchmarkError
 
 ROOT = Path(__file__).resolve().parents[2]
 MAIN_BRANCHES = ("origin/main", "main")

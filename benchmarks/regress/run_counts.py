@@ -10,7 +10,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from benchmarks.programs import BenchmarkError
+from prl.launcher import BenchmarkError
 from prl.launcher import OUTPUT, run_for_document
 
 _TIMEOUT_SECONDS = 120.0

@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from benchmarks.filters import matching
-from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks
 from benchmarks.regress.building import Side
 from benchmarks.regress.footprint import START_UP
 from benchmarks.regress.intended import REDEFINED, Intention, reason_for
@@ -16,8 +13,10 @@ from benchmarks.regress.interleaving import Sides
 from benchmarks.regress.quick_set import QUICK_SET, TIMED_ROWS, is_timed
 from benchmarks.regress.record import SavedBase
 from benchmarks.regress.verdicts import GONE, NEW, NOT_RUN, SAME_CODE, Finding
-from benchmarks.run_all import select
-from benchmarks.table import short_name
+from prl.bench.filters import matching, select
+from prl.bench.programs import Benchmark, find_benchmarks
+from prl.bench.results import short_name
+from prl.launcher import BenchmarkError
 
 
 @dataclass(frozen=True)
@@ -76,10 +75,7 @@ def wanted_rows(rows: Sequence[Benchmark], pattern: str | None) -> list[Benchmar
     """Raises BenchmarkError for a filter that is no regular expression."""
     if pattern is None:
         return [row for row in rows if is_timed(short_name(row.name))]
-    try:
-        return matching(list(rows), pattern)
-    except re.error as error:
-        raise BenchmarkError(f"--filter '{pattern}' is no regular expression: {error}") from error
+    return matching(rows, pattern)
 
 
 def edited_programs(base: Path, head: Path) -> list[str]:

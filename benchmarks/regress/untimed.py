@@ -16,10 +16,12 @@ from benchmarks.regress.record import Check
 from benchmarks.regress.verdicts import FAILED, NEW, NOT_RUN, SAME_CODE, Finding
 from prl.launcher import BenchmarkError
 
+# How Valgrind took part in the counting of instructions.
+COUNTED, COUNTED_FOR_AVX2, NOT_COUNTED, NOT_NEEDED = "counted", "counted for AVX2", "not counted", "not needed"
+
 
 def add_instructions(check: Check, sides: dict[str, Side], setting: BuildSetting) -> str:
-    """Adds Valgrind's counts, and returns a note on how they were taken or why there are none."""
-    note = "Valgrind counted the instructions of the serial loops"
+    """Adds Valgrind's counts, and returns how it took them."""
     counted: dict[str, dict[str, float]] = {}
     verdict = NOT_RUN
     try:
@@ -28,7 +30,6 @@ def add_instructions(check: Check, sides: dict[str, Side], setting: BuildSetting
                 raise BenchmarkError(why)
         if needs_avx2 := "512" in check.head["machine"]["instruction_set"]:
             print("regress: building the loops for AVX2, since Valgrind cannot run AVX-512", flush=True)
-            note += " in a build for AVX2: it cannot run AVX-512, so code for that alone was not counted"
         building = Lock()  # One build already uses every core.
 
         def count(side: Side) -> dict[str, float]:
@@ -46,12 +47,12 @@ def add_instructions(check: Check, sides: dict[str, Side], setting: BuildSetting
         counted["head"] = jobs["head"].result()
     except BenchmarkError as error:
         check.findings.append(Finding("instructions: *", verdict, str(error)))
-        return "instructions were not counted, so serial code that is a few per cent slower goes unnoticed"
+        return NOT_COUNTED
     for title, counts in counted.items():
         # The CPU's counter may have worked for one side, and those counts have no counterpart.
         others = {name: value for name, value in check.counts[title].items() if not name.startswith("instructions: ")}
         check.counts[title] = others | counts
-    return note
+    return COUNTED_FOR_AVX2 if needs_avx2 else COUNTED
 
 
 def add_peak_memory(check: Check, sides: dict[str, Side]) -> None:
@@ -79,15 +80,15 @@ def _has_instructions(counts: dict[str, float]) -> bool:
 
 def compare_untimed(
     check: Check, base: Side | None, head: Side, same_programs: set[Path], setting: BuildSetting
-) -> list[str]:
-    """Adds instructions, peak memory and learning to a check that has its counts. Returns notes for the report."""
+) -> str:
+    """Adds instructions, peak memory and learning to a check that has its counts. Returns how Valgrind took part."""
     sides = {"base": base, "head": head} if base else {"head": head}
-    notes = []
+    valgrind = ""
     if head.steady_loops in same_programs:
-        notes.append("the serial loops have the same code, so Valgrind had nothing to count")
+        valgrind = NOT_NEEDED
     elif not all(_has_instructions(check.counts[title]) for title in sides):
         print("regress: counting instructions with Valgrind", flush=True)
-        notes.append(add_instructions(check, sides, setting))
+        valgrind = add_instructions(check, sides, setting)
     if head.prl in same_programs:
         check.findings += [Finding(name, SAME_CODE) for name in (*MEMORY, *TASKS)]
     else:
@@ -98,4 +99,4 @@ def compare_untimed(
     for row in cost_findings(check.counts["base"], check.counts["head"]):
         if not any(fnmatchcase(row.name, pattern) for pattern in explained):
             check.findings.append(row)
-    return notes
+    return valgrind

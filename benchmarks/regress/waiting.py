@@ -11,9 +11,8 @@ import resource
 from contextlib import suppress
 from pathlib import Path
 
-from plots.render.formats import SECONDS
-
 from benchmarks.regress.pairing import Repetitions
+from prl.bench.results import SECONDS
 from prl.launcher import Child
 
 # benchmarks/micro/support/isolated_rounds.cpp starts two processes. Each is awaited, and each ends.

@@ -113,5 +113,5 @@ def interleaved_passes(
 
 def launch_interleaved(title: str, rows: Sequence[Row], passes: int, cores: CoreDistance) -> dict[str, list[Sample]]:
     """Launches every row once in each pass and returns the samples by name. Raises BenchmarkError."""
-    *_, (samples, _) = interleaved_passes(f"targets: {title}", lambda _: rows, passes, cores)
+    *_, (samples, _) = interleaved_passes(title, lambda _: rows, passes, cores)
     return samples

@@ -8,7 +8,7 @@ import pytest
 from patience import HANG_SECONDS
 from program import PRL, read_json
 
-from benchmarks import command
+from prl.bench import command
 
 ROUNDS = PRL.parent / "benchmarks/training_round"
 

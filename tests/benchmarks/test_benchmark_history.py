@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
-from xml.etree import ElementTree
 
 import pytest
 
-from benchmarks.programs import BenchmarkError
+from prl.launcher import BenchmarkError
 from benchmarks.regress import check
 from benchmarks.regress.batches import Batches, MeasureSetting
 from benchmarks.regress.history import append_line, file_of, read_history
@@ -60,11 +59,7 @@ def test_the_figure_has_a_panel_for_every_benchmark_of_any_line() -> None:
         for entry in (line("a", old=1e-6, kept=2e-6), line("b", True, kept=3e-6, new=1e-3))
     ]
     assert names_of(lines) == ["kept", "new", "old"]
-    svg = history_figure(lines)
-    assert svg == history_figure(lines)
-    axes = [e for e in ElementTree.fromstring(svg).iter() if (e.get("id") or "").startswith("axes_")]
-    assert len(axes) == 3
-    assert svg != history_figure(lines[:1] + [line("b", kept=3e-6, new=1e-3)])
+    assert [axes.get_title() for axes in history_figure(lines).axes] == ["kept", "new", "old"]
 
 
 def test_commits_are_in_the_order_in_which_they_were_made() -> None:

@@ -20,18 +20,20 @@ from benchmarks.compare.entrants import OURS, PEERS, Entrant, Taken
 from benchmarks.compare.lines import Line
 from benchmarks.compare.passes import launch_all
 from benchmarks.compare.reaching import CARTPOLE, PENDULUM, Reaching, own_options
-from benchmarks.compare.report import Measured, report_blocks
+from benchmarks.compare.report import Measured, PeerRun
 from benchmarks.peers import training
 from benchmarks.peers.fast_preset import FAST
-from benchmarks.programs import BenchmarkError
-from benchmarks.targets.rows import OUTPUT, Row, Sample
-from benchmarks.targets.setting import Setting
+from prl.launcher import BenchmarkError
+from prl.interleave import Row, Sample
+from prl.launcher import OUTPUT
+from benchmarks.compare.setting import Setting
 from prl.study.machine.build import Build
-from plots.render.markdown import render_markdown
+from prl.report.pages import markdown_text
 from prl.core_distance import CoreDistance, Look
 
 BUILD = Path(os.environ.get("PRL_BUILD_DIR", compare.ROOT / "build"))
 CORES = CoreDistance(Look)
+MACHINE = {"cpu": "a processor", "usable_cores": 2}
 
 
 def setting(folder: Path) -> Setting:
@@ -68,7 +70,7 @@ def test_each_side_has_its_faster_variant() -> None:
     ]
     (line,) = ppo.judge(taken, "Stable-Baselines3")
     assert ratio(line) == pytest.approx(10.0)
-    assert "ours 2 threads" in line.remark and "16 environments" in line.remark
+    assert (line.own_variant, line.peer_variant) == ("2 threads", "16 environments")
 
 
 def test_environments_are_compared_at_the_same_number() -> None:
@@ -85,7 +87,7 @@ def test_environments_are_compared_at_the_same_number() -> None:
     lines = stepping.judge(taken, "EnvPool")
     found = [ratio(find(lines, f"CartPole-v1, {size:,} environments", "EnvPool")) for size in stepping.SIZES]
     assert found == pytest.approx([2.0, 5.0, 40.0])
-    assert "2 threads" in find(lines, "CartPole-v1, 256 environments", "EnvPool").remark
+    assert "2 threads" in find(lines, "CartPole-v1, 256 environments", "EnvPool").peer_variant
 
 
 def test_ours_write_observations_by_the_wall_clock_as_peers_do(tmp_path: Path) -> None:
@@ -113,7 +115,7 @@ def test_a_seed_that_never_gets_there_counts_with_its_whole_run() -> None:
     seconds = find(lines, "Pendulum-v1, seconds", "Stable-Baselines3")
     assert ratio(seconds) == pytest.approx((20 + 30) / (2 + 2))
     assert ratio(find(lines, "Pendulum-v1, steps", "Stable-Baselines3")) == pytest.approx((4 + 6) / (2 + 2))
-    assert "ours 2/2 reached, Stable-Baselines3 1/2 reached" in seconds.remark
+    assert "prl 2 of 2, Stable-Baselines3 1 of 2" in seconds.remark
 
 
 @pytest.mark.parametrize("environment", FAST)
@@ -144,7 +146,7 @@ def test_settings_of_a_peer_are_judged_apart() -> None:
     ]
     lines = PENDULUM.judge(taken, "RLlib")
     assert [ratio(line) for line in lines] == pytest.approx([3.0, 1.0, 10.0, 0.5])
-    assert [line.remark.partition(":")[0] for line in lines] == ["fast", "fast", "published", "published"]
+    assert [line.peer_variant for line in lines] == ["fast", "fast", "published", "published"]
 
 
 def test_a_failed_peer_and_one_without_such_a_run_have_rows_that_say_why(tmp_path: Path) -> None:
@@ -155,7 +157,7 @@ def test_a_failed_peer_and_one_without_such_a_run_have_rows_that_say_why(tmp_pat
         "kind": groups.KIND,
         "quick": False,
         "build": {"commit": "0123456789abcdef"},
-        "machine": {"cpu": "a processor", "usable_cores": 2},
+        "machine": MACHINE,
         "load": {"text": "machine quiet"},
         "entrants": [asdict(one) for one in taken],
     }
@@ -242,10 +244,11 @@ def test_the_report_has_versions_start_up_and_differences() -> None:
         Taken("Pendulum-v1", "Stable-Baselines3", "y", [], [peer] * 2),
     ]
     name = "Stable-Baselines3"
-    measured = Measured("ppo", "PPO", {name: taken}, {name: "a machine"}, ppo.judge(taken, name))
-    text = render_markdown(report_blocks([measured]))
-    assert all(part in text for part in ("baselines3 2.9.0", peer["semantics"], "3.00 s", "ours 0.100 s", "a machine"))
-    assert "| Pendulum-v1 | Stable-Baselines3 | 8,192 | 2,048 | 4.00 | [4.00, 4.00] | 2 |" in text
+    document = {"build": {"commit": "abc"}, "machine": MACHINE, "load": {"text": "machine quiet"}, "quick": False}
+    measured = Measured("ppo", "PPO", [PeerRun(name, taken, document)], ppo.judge(taken, name))
+    text = markdown_text("bench/compared_groups", {"groups": [measured]})
+    assert all(part in text for part in ("baselines3 2.9.0", peer["semantics"], "3.00 s", "0.100 s", "a processor"))
+    assert "| Pendulum-v1 | Stable-Baselines3 | 8,192 | 2,048 | 4.00 [4.00, 4.00] | 2 |" in text
 
 
 def test_no_clock_runs_while_a_peer_is_evaluated(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -10,8 +10,8 @@ from scripted_clock import ScriptedClock
 from benchmarks.compare import selection, user_module
 from benchmarks.compare.entrants import OURS, Entrant, Taken
 from benchmarks.compare.passes import launch_all
+from benchmarks.compare.setting import Setting
 from benchmarks.compare.time_limit import share_time
-from benchmarks.targets.setting import Setting
 from prl.core_distance import CoreDistance, Look
 from prl.interleave import Row
 
@@ -90,7 +90,7 @@ def test_the_speeds_have_the_ratio_of_the_speedup_and_a_choice_widens_its_interv
     ours = taken_at(OURS, "serial", [20_000.0 + 100 * index for index in range(7)] + [10_000.0] * 8)
     theirs = taken_at("EnvPool", "faster", [16_000.0] * 8 + [8_000.0 - 100 * index for index in range(7)])
     (line,) = selection.judge([ours, theirs], "EnvPool")
-    our_speed, their_speed = (float(text.replace(",", "")) for text in (line.own, line.other))
+    our_speed, their_speed = line.own.value, line.other.value
     assert line.ratio.low > 1 and our_speed / their_speed == pytest.approx(line.ratio.value, rel=1e-3)
     assert 10_000 <= our_speed <= 20_600
 

@@ -7,7 +7,7 @@ import pytest
 
 from benchmarks.compare import half_cheetah, simulators
 from benchmarks.compare.entrants import OURS, Taken
-from benchmarks.targets.setting import Setting
+from benchmarks.compare.setting import Setting
 from prl.study.machine import core_order
 
 BUILD = Path(os.environ.get("PRL_BUILD_DIR", "build")).resolve()

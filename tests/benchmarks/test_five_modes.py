@@ -7,11 +7,11 @@ import pytest
 from patience import HANG_SECONDS
 from program import PRL
 
-from benchmarks import matrix_figure
-from benchmarks.filters import LARGE, LARGE_SIZES, matching
-from benchmarks.programs import rows_of_programs, run_launch
-from benchmarks.speedup import serial_name, with_serial_rows
-from benchmarks.table import short_name
+from prl.bench import matrix_figure
+from prl.bench.filters import LARGE, LARGE_SIZES, matching
+from prl.bench.programs import rows_of_programs, run_launch
+from prl.bench.results import short_name
+from prl.bench.speedup import serial_name, with_serial_rows
 
 
 def rows_on(cores, monkeypatch):
@@ -23,16 +23,9 @@ def names_of(rows):
     return {short_name(row.name) for row in rows}
 
 
-def figure_of(matrix, monkeypatch):
-    figures = []
-    monkeypatch.setattr(matrix_figure, "svg_bytes", figures.append)
-    matrix_figure.five_modes_figure(matrix)
-    return figures[0]
-
-
-def texts_by_panel(matrix, monkeypatch):
-    panels = figure_of(matrix, monkeypatch).axes
-    return {axes.get_title("left"): [text.get_text() for text in axes.texts] for axes in panels}
+def texts_by_panel(matrix):
+    panels = matrix_figure.five_modes_figure(matrix).axes
+    return {axes.get_title(): [text.get_text() for text in axes.texts] for axes in panels}
 
 
 def steps_of_a_round(rows):
@@ -53,7 +46,7 @@ def test_every_row_of_two_workers_is_also_timed_and_drawn_with_a_worker_for_each
 
     rates = {name: 7.0 if f"workers:{cores}" in name else 1.0 for name in names_of(with_serial_rows(chosen, rows))}
     results = [{"name": name, "real_time": 1.0, "steps/s": rate} for name, rate in rates.items()]
-    panels = texts_by_panel(matrix_figure.speedups(results, "five-modes"), monkeypatch)
+    panels = texts_by_panel(matrix_figure.speedups(results, "five-modes"))
     assert sum(texts.count("7.00") for title, texts in panels.items() if f" {cores} " in title) == len(of_cores)
 
 
@@ -75,27 +68,27 @@ def test_each_large_size_has_auto_and_a_gpu_row_that_needs_no_nvcc(monkeypatch):
 
 
 @pytest.mark.parametrize(("collecting", "shown"), [(math.nan, "3.00"), (5.0, "5.00")])
-def test_the_gpus_learner_is_shown_unless_its_collecting_was_measured(collecting, shown, monkeypatch):
-    (texts,) = texts_by_panel({"ppo": {"gpu": collecting, "gpu, learner": 3.0}}, monkeypatch).values()
+def test_the_gpus_learner_is_shown_unless_its_collecting_was_measured(collecting, shown):
+    (texts,) = texts_by_panel({"ppo": {"gpu": collecting, "gpu, learner": 3.0}}).values()
     assert texts == ["1.00", shown]
 
 
 @pytest.mark.parametrize("of_dqn", [math.nan, 3.0])
-def test_only_a_column_in_which_nothing_ran_is_dropped(of_dqn, monkeypatch):
+def test_only_a_column_in_which_nothing_ran_is_dropped(of_dqn):
     matrix = {"ppo": {"threads": 1.5, "gpu": math.nan}, "dqn": {"threads": 1.2, "gpu": of_dqn}}
-    (axes,) = figure_of(matrix, monkeypatch).axes
+    (axes,) = matrix_figure.five_modes_figure(matrix).axes
     has_run = not math.isnan(of_dqn)
     assert ("GPU" in [label.get_text() for label in axes.get_xticklabels()]) == has_run
     assert ("not run" in [text.get_text() for text in axes.texts]) == has_run
 
 
 @pytest.mark.parametrize(("row", "costly"), [("ppo", False), ("ppo/HalfCheetah-v5", True), ("dqn/busy:100us", True)])
-def test_the_caption_calls_costly_rows_synthetic(row, costly, monkeypatch):
-    assert ("synthetic" in figure_of({row: {"threads": 1.5}}, monkeypatch).get_supxlabel()) == costly
+def test_the_caption_calls_costly_rows_synthetic(row, costly):
+    assert ("synthetic" in matrix_figure.five_modes_figure({row: {"threads": 1.5}}).get_supxlabel()) == costly
 
 
-def test_agents_that_share_a_table_have_another_line_than_those_that_average_theirs(monkeypatch):
+def test_agents_that_share_a_table_have_another_line_than_those_that_average_theirs():
     cells = {"threads, shared": 0.7, "processes, shared": 0.8, "mpi, server": 1.4}
-    (axes,) = figure_of({"q-learning, agents": cells}, monkeypatch).axes
+    (axes,) = matrix_figure.five_modes_figure({"q-learning, agents": cells}).axes
     lines = {text.get_text(): round(text.get_position()[1]) for text in axes.texts}
     assert lines["0.70"] == lines["0.80"] != lines["1.40"]

@@ -10,9 +10,9 @@ from collections import Counter
 import pytest
 from program import PRL
 
-from benchmarks.programs import Benchmark, mpirun, run_launch
-from benchmarks.speedup import serial_name
-from benchmarks.table import SECONDS, short_name, was_not_run
+from prl.bench.programs import Benchmark, mpirun, run_launch
+from prl.bench.results import SECONDS, short_name, was_not_run
+from prl.bench.speedup import serial_name
 
 FOLDER = PRL.parent / "benchmarks"
 # Cheap rows of each program, with different counters where it has such.

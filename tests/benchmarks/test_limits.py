@@ -10,15 +10,17 @@ from typing import Any
 import pytest
 
 from benchmarks.limits import __main__ as limits
-from benchmarks.limits.bounds import rule_of, share_of_limit
-from benchmarks.limits.document import Limits, Sample, machine_of, read_limits, samples_of
-from benchmarks.limits.rates import Rates
-from benchmarks.limits.shares import Shares
-from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks, run_launch
+from prl.bench import passes
+from prl.bench.limits.bounds import rule_of, share_of_limit
+from prl.bench.limits.document import Limits, Sample, machine_of, read_limits, samples_of
+from prl.bench.limits.rates import Rates
+from prl.bench.limits.shares import Shares
+from prl.bench.programs import Benchmark, find_benchmarks, run_launch
+from prl.launcher import BenchmarkError
 from benchmarks.regress.building import Side
 from benchmarks.regress.check import describe
 from benchmarks.regress.revisions import ROOT
-from benchmarks.table import short_name
+from prl.bench.results import short_name
 from prl.study.machine.build import describe_build
 
 BUILD = Path(os.environ.get("PRL_BUILD_DIR", ROOT / "build")).resolve()
@@ -106,7 +108,7 @@ def benchmarks() -> list[Benchmark]:
 
 def test_every_family_has_a_limit(benchmarks: list[Benchmark]) -> None:
     undecided = [short_name(b.name) for b in benchmarks if rule_of(short_name(b.name)) is None]
-    assert not undecided, "decide on a rule for these in benchmarks/limits/bounds.py"
+    assert not undecided, "decide on a rule for these in python/prl/bench/limits/bounds.py"
 
 
 # By hand, from the layers of each network: Pendulum has 3 inputs and 1 output, CartPole 4 and 2.
@@ -175,9 +177,9 @@ def test_limits_of_another_machine_are_refused(tmp_path: Path) -> None:
         read_limits(file, MACHINE)
     Limits(MACHINE, {}, False, {"limit/x": rate("flops/s", 1.0)}).write(file)
     assert read_limits(file, MACHINE).samples == {"limit/x": Sample([1.0], [1.0], "flops/s")}
-    with pytest.raises(BenchmarkError, match=r"another machine \(A, 2 cores, .*; this is A, 4 cores, avx2, "):
+    with pytest.raises(BenchmarkError, match=r"another machine \(A, avx2, 2 cores, .*; this is A, avx2, 4 cores, "):
         read_limits(file, MACHINE | {"usable_cores": 4})
-    with pytest.raises(BenchmarkError, match="this is A, 2 cores, avx2, caches of 1024 KiB"):
+    with pytest.raises(BenchmarkError, match="this is A, avx2, 2 cores, caches of 1024 KiB"):
         read_limits(file, MACHINE | {"caches": {"l2_bytes": 2**20}})
     file.write_text('{"kind": "limits", "schema_version": 1}')
     with pytest.raises(BenchmarkError, match="can't be read"):
@@ -195,7 +197,7 @@ def test_what_a_filter_leaves_out_keeps_the_build_that_measured_it(tmp_path: Pat
     monkeypatch.setattr(limits, "find_benchmarks", lambda _: everything)
     monkeypatch.setattr(limits, "machine_of", lambda _: MACHINE)
     for commit, pattern in (("old", "."), ("new", "limit/b")):
-        monkeypatch.setattr(limits, "run_launch", lambda launch, *_, commit=commit: {
+        monkeypatch.setattr(passes, "run_launch", lambda launch, *_, commit=commit: {
             "context": {"commit": commit}, "benchmarks": [result(benchmark.name) for benchmark in launch]})  # fmt: skip
         monkeypatch.setattr(sys, "argv", ["limits", "--filter", pattern, "--output", str(tmp_path / "limits.json")])
         assert limits.main() == 0
@@ -210,12 +212,12 @@ def test_shares_are_added_where_the_machine_is_known(tmp_path: Path) -> None:
     known = result("policy/forward/d4/kernel/batch:1", flops=500)
     shares = Shares(BUILD, file)
     shares.add_to([known])
-    assert (known["share_of_limit"], shares.why_not, shares.doubt, shares.above) == (0.5, "", "", [])
+    assert (known["share_of_limit"], shares.why_not, shares.were_disturbed, shares.above) == (0.5, "", False, [])
     shares.add_to([result("policy/forward/d4/kernel/batch:4", flops=5000)] * 2)
     assert shares.above == ["policy/forward/d4/kernel/batch:4"]
 
     Limits(machine_of(BUILD), {}, True, {"limit/multiply_add/threads:1": rate("flops/s", 1e9)}).write(file)
-    assert "did other things" in Shares(BUILD, file).doubt
+    assert Shares(BUILD, file).were_disturbed
 
     Limits(MACHINE, {}, False, {}).write(file)
     unknown = result("policy/forward/d4/kernel/batch:1", flops=500)

@@ -1,18 +1,19 @@
 """Each mode's one name leads to flags that prl takes, and to benchmarks that exist."""
 
 import re
-import sys
 from pathlib import Path
 
 import pytest
-from matplotlib.figure import Figure
 from program import PRL, ROOT, run
 
-from benchmarks import matrix_figure, run_all
-from benchmarks.filters import matching
-from benchmarks.limits import share_figure
-from benchmarks.programs import BenchmarkError, find_benchmarks
-from benchmarks.table import render, short_name
+from benchmarks import run_all
+from prl.bench import matrix_figure
+from prl.bench.filters import matching
+from prl.bench.limits import share_figure
+from prl.bench.pictures import round_figures, svg_of
+from prl.bench.programs import find_benchmarks
+from prl.bench.results import short_name
+from prl.launcher import BenchmarkError
 from prl.modes import MODES, flags_and_benchmarks, mode_of, with_usual_names
 
 SERIAL = {"name": "ppo/round/serial/workers:1", "real_time": 1.0, "time_unit": "s", "steps/s": 10.0}
@@ -52,7 +53,7 @@ def test_a_filter_takes_the_words_of_the_flags(rows, words, released):
     assert matching(rows, words) == [row for row in rows if matching([row], released)] != []
 
 
-def test_advice_and_make_modes_print_the_same_names():
+def test_advice_prints_the_modes_own_names():
     for row in MODES:
         mode = mode_of(3, row.place, row.form)
         assert row.spares_a_core or with_usual_names(mode.label).startswith(f"{row.label} (3 ")
@@ -61,8 +62,7 @@ def test_advice_and_make_modes_print_the_same_names():
 
 def test_the_list_names_the_programs_beside_standard_output(rows, monkeypatch, capsys):
     monkeypatch.setattr(run_all, "find_benchmarks", lambda _: rows)
-    monkeypatch.setattr(sys, "argv", ["run_all", "--list"])
-    assert run_all.main() == 0
+    assert run_all.main(["--list"]) == 0
     listed = capsys.readouterr()
     assert listed.out.splitlines() == [short_name(row.name) for row in rows]
     manual = (ROOT / "docs/benchmarks.md").read_text()
@@ -70,30 +70,16 @@ def test_the_list_names_the_programs_beside_standard_output(rows, monkeypatch, c
         assert str(program) in listed.err and f"`{program.name}`" in manual
 
 
-def test_a_reason_does_not_widen_the_table():
-    table = render([SERIAL, GPU])
-    assert "no driver" in table and max(map(len, table.splitlines())) <= 100
-
-
-def drawn(module, monkeypatch) -> list[Figure]:
-    figures: list[Figure] = []
-    monkeypatch.setattr(module, "svg_bytes", figures.append)
-    return figures
-
-
 @pytest.mark.parametrize("seconds", [1.0, 0.0031, 0.045])
-def test_the_axis_of_a_single_time_has_two_ticks(seconds, monkeypatch):
-    figures = drawn(share_figure, monkeypatch)
-    share_figure.benchmark_figure({"program": [SERIAL | {"real_time": seconds}]})
-    (axes,) = figures[0].axes
+def test_the_axis_of_a_single_time_has_two_ticks(seconds):
+    (axes,) = share_figure.benchmark_figure({"program": [SERIAL | {"real_time": seconds}]}).axes
     low, high = axes.get_xlim()
     assert sum(low <= tick <= high for tick in axes.get_xticks()) >= 2
 
 
-def test_the_picture_says_that_the_gpu_was_not_run(monkeypatch):
-    figures = drawn(matrix_figure, monkeypatch)
-    matrix_figure.matrix_figure(matrix_figure.speedups([SERIAL, GPU]))
-    assert "not run" in [text.get_text() for text in figures[0].axes[0].texts]
+def test_the_picture_says_that_the_gpu_was_not_run():
+    figure = matrix_figure.matrix_figure(matrix_figure.speedups([SERIAL, GPU]))
+    assert "not run" in [text.get_text() for text in figure.axes[0].texts]
 
 
 @pytest.mark.parametrize("content", [None, "[", "[]", '{"benchmarks": []}'])
@@ -101,14 +87,16 @@ def test_samples_without_rounds_are_refused(tmp_path: Path, content):
     if content:
         (tmp_path / "training_round.json").write_text(content)
     with pytest.raises(BenchmarkError, match=re.escape(str(tmp_path))):
-        run_all._draw(tmp_path, tmp_path)
+        run_all.main(["--draw", str(tmp_path), "--output", str(tmp_path)])
 
 
 def test_the_manual_has_the_pictures_of_the_stored_rounds():
     drawn_files = []
     for stored in ROOT.glob("results/reference/bench-*/rounds*.tar.xz"):
         remedy = f"run python -m benchmarks.run_all --draw {stored} --output docs"
-        for file, picture in run_all.stored_pictures(stored).items():
-            assert (ROOT / "docs" / file).read_bytes() == picture, remedy
-            drawn_files.append(file)
-    assert drawn_files == ["speedups.svg"]
+        with run_all.stored(stored) as documents:
+            figures = round_figures(documents["training_round.json"])
+        for figure in figures:
+            assert (ROOT / f"docs/{figure.name}.svg").read_bytes() == svg_of(figure), remedy
+            drawn_files.append(figure.name)
+    assert drawn_files == ["speedups"]

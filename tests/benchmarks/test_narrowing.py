@@ -4,34 +4,42 @@ import math
 import random
 import shlex
 from itertools import chain, count, cycle, repeat
-from types import SimpleNamespace
 
 import pytest
+from scripted_clock import ScriptedClock
 
-from benchmarks import narrowing, run_all
-from benchmarks.programs import Benchmark, BenchmarkError
-from benchmarks.speedup import summarise
+from prl.bench import narrowing, running
+from prl.bench.limits.shares import Shares
+from prl.bench.options import measuring_parser
+from prl.bench.passes import Launched, in_passes
+from prl.bench.programs import Benchmark
+from prl.bench.speedup import summarise
+from prl.launcher import BenchmarkError
 from prl.measuring.estimates import ERROR, LOOKS, half_width, typical
 
 SERIAL = "ppo/round/serial/workers:1/manual_time"
 THREADS = "ppo/round/threads/workers:2/manual_time"
 
 
+def launched(speedup, names=(SERIAL, THREADS), repetitions=5, errors=()):
+    rates = {SERIAL: 1.0, THREADS: speedup}
+    results = [{"name": name, "real_time": 1 / rates[name], "time_unit": "s", "steps/s": rates[name]} for name in names]
+    return Launched({}, results * repetitions, list(errors))
+
+
 @pytest.fixture
-def measure(monkeypatch):
+def measure(monkeypatch, tmp_path):
     """Gives the summary and the seconds of a measurement in which each launch has the next of `speedups`."""
-    clock = SimpleNamespace(now=0.0, monotonic=lambda: clock.now)
-    monkeypatch.setattr(narrowing, "time", clock)
+    clock = ScriptedClock(monkeypatch)
 
-    def measured(speedups, names=(SERIAL, THREADS), failures=(), **limit):
+    def measured(speedups, seconds=narrowing.TIME_LIMIT_SECONDS, **case):
         def launch():
-            clock.now += 2
-            rates = {SERIAL: 1.0, THREADS: next(speedups)}
-            results = [{"name": name, "real_time": 1 / rates[name], "steps/s": rates[name]} for name in names * 5]
-            return {"benchmarks": results}, list(failures)
+            clock.spend(2)
+            return launched(next(speedups), **case)
 
-        document, _ = narrowing.launch_until_narrow(launch, lambda _: None, **limit)
-        return summarise(document["benchmarks"]), clock.now
+        started = clock.seconds
+        *_, last = in_passes([launch], Shares(tmp_path), needs_pass=narrowing.until_narrow(seconds))
+        return summarise(last.results), clock.seconds - started
 
     return measured
 
@@ -52,7 +60,7 @@ def test_the_interval_covers_the_truth_also_where_it_stopped_early(measure):
 
 def test_a_steady_machine_ends_early_and_without_a_note(measure):
     summary, seconds = measure(cycle([1.33, 1.34]), seconds=100)
-    assert seconds == 2 * LOOKS[0] and narrowing.width_note(summary) == ""
+    assert seconds == 2 * LOOKS[0] and not narrowing.wide_rows(summary)
     # An early stop spends only a part of the 5 % of error.
     planned = typical(([1.33, 1.34] * 7)[: LOOKS[0]], error=ERROR)
     assert half_width(summary[1]["estimate"]) > 1.5 * half_width(planned)
@@ -60,14 +68,14 @@ def test_a_steady_machine_ends_early_and_without_a_note(measure):
 
 def test_an_interval_that_stays_wide_ends_in_time_and_is_named(measure):
     summary, seconds = measure(cycle([1.0, 1.4]))
-    assert 20 < seconds < 30 and "threads/workers:2" in narrowing.width_note(summary)
+    assert 20 < seconds < 30 and narrowing.wide_rows(summary) == ["ppo/round/threads/workers:2"]
 
 
 @pytest.mark.parametrize("pattern", ["^ppo/(a|b)$", "-it's free"])
 def test_the_advised_command_makes_more_launches_of_the_same_rows(measure, pattern):
     _, _, *words = shlex.split(narrowing.longer_command(pattern, 25))
-    arguments = run_all.measuring_parser("bench", None).parse_args(words)
-    assert arguments.filter == pattern and not arguments.exact_repetitions
+    arguments = measuring_parser("bench", None).parse_args(words)
+    assert arguments.filter == pattern and arguments.repetitions is None
     _, seconds = measure(cycle([1.0, 2.0]), seconds=arguments.time_limit)
     assert 90 < seconds <= 100
 
@@ -77,13 +85,13 @@ def test_the_advised_command_makes_more_launches_of_the_same_rows(measure, patte
     ["--time-limit=0", "--time-limit=nan", "--time-limit=60 --repetitions=3", "--time-limit=25 --repetitions=3"],
 )
 def test_a_time_limit_that_cannot_apply_is_refused_before_anything_is_written(tmp_path, words):
-    arguments = run_all.measuring_parser("bench", tmp_path / "out").parse_args(words.split())
+    arguments = measuring_parser("bench", tmp_path / "out").parse_args(words.split())
     with pytest.raises(BenchmarkError, match="--time-limit"):
-        run_all.run_selection([Benchmark(tmp_path / "training_round", SERIAL)], arguments)
+        running.run_selection([Benchmark(tmp_path / "training_round", SERIAL)], arguments)
     assert not arguments.output.exists()
 
 
-@pytest.mark.parametrize("case", [{"names": (SERIAL,)}, {"failures": ["it crashed"]}])
+@pytest.mark.parametrize("case", [{"names": (SERIAL,)}, {"errors": ["it crashed"]}])
 def test_a_failure_or_a_row_without_a_speedup_is_launched_once(measure, case):
     _, seconds = measure(repeat(1.3), **case)
     assert seconds == 2
@@ -92,21 +100,19 @@ def test_a_failure_or_a_row_without_a_speedup_is_launched_once(measure, case):
 @pytest.fixture
 def bench(tmp_path, monkeypatch, capsys):
     """Gives what the command prints with these options, if each launch has the next of `speedups`."""
-    monkeypatch.setattr(narrowing, "time", SimpleNamespace(monotonic=count().__next__))
-    monkeypatch.setattr(run_all, "Shares", lambda _: SimpleNamespace(add_to=lambda _: None))
-    monkeypatch.setattr(run_all, "report", lambda *_: None)
+    clock = ScriptedClock(monkeypatch)
+    monkeypatch.setattr(running, "_draw", lambda *_: [])
 
     def printed(words, speedups):
         def launch(_rows, repetitions, *_, **__):
-            rates = [(SERIAL, 1.0), (THREADS, next(speedups))] * repetitions
-            results = [{"name": name, "real_time": 1 / rate, "time_unit": "s", "steps/s": rate} for name, rate in rates]
-            return {"benchmarks": results}, []
+            clock.spend(1)
+            return launched(next(speedups), repetitions=repetitions)
 
-        monkeypatch.setattr(run_all, "run_program", launch)
-        arguments = run_all.measuring_parser("bench", tmp_path).parse_args(words.split())
+        monkeypatch.setattr(running, "launch_rows", launch)
+        arguments = measuring_parser("bench", tmp_path).parse_args(words.split())
         arguments.build = tmp_path
         rows = [Benchmark(tmp_path / "rows", name) for name in (SERIAL, THREADS)]
-        assert run_all.run_selection(rows, arguments) == 0
+        assert running.run_selection(rows, arguments) == 0
         return capsys.readouterr().out
 
     return printed
@@ -123,4 +129,4 @@ def test_an_interval_of_one_launch_is_noted_and_the_speedup_comes_last(bench, wo
 
 def test_a_wide_interval_gets_the_command_for_its_own_filter_and_limit(bench):
     printed = bench("--filter=threads --time-limit=6", cycle([1.0, 2.0]))
-    assert narrowing.longer_command("threads", 6) in printed.splitlines()
+    assert narrowing.longer_command("threads", 6) in map(str.strip, printed.splitlines())

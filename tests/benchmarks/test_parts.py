@@ -4,20 +4,20 @@ import json
 import math
 
 import pytest
-from plots.render.blocks import Figure, Table
-from plots.render.formats import NOTHING
-from plots.render.markdown import render_markdown
 from program import PRL, ROOT
 
-from benchmarks import run_all
-from benchmarks.limits.bounds import share_of_limit
-from benchmarks.limits.rates import Rates
-from benchmarks.needed_programs import programs_for
-from benchmarks.parts import files, measuring, page, rows, trainings
-from benchmarks.parts.samples import Samples
-from benchmarks.programs import rows_of_programs
-from benchmarks.table import short_name
+from prl.bench.limits.bounds import share_of_limit
+from prl.bench.limits.rates import Rates
+from prl.bench.needed_programs import programs_for
+from prl.bench.options import measuring_parser
+from prl.bench.parts import answers, files, measuring, rows, trainings
+from prl.bench.parts.samples import Samples
+from prl.bench.programs import rows_of_programs
+from prl.bench.results import short_name
+from prl.bench.running import run_selection
 from prl.launcher import OUTPUT, run_for_document
+from prl.report.numbers import NOTHING
+from prl.report.pages import markdown_text
 from prl.report.records.archive import unpacked
 from prl.statistics import Estimate
 
@@ -41,6 +41,10 @@ def team_samples(lead, further=()):
     return Samples({"context": CONTEXT, "benchmarks": results})
 
 
+def page(samples):
+    return markdown_text("bench/parts", {"samples": samples})
+
+
 def test_a_ratio_pairs_launches_and_takes_one_value_from_each():
     work = next(iter(rows.TEAM_WORK))
     lead = team_samples(1.25).speedup(f"{work}/prl", f"{work}/onetbb")
@@ -50,7 +54,7 @@ def test_a_ratio_pairs_launches_and_takes_one_value_from_each():
 def test_a_row_that_differs_from_the_serial_result_is_named_and_not_called_exact():
     work = next(iter(rows.TEAM_WORK))
     failure = result(f"{work}/prl", 0, 1.0) | {"error_occurred": True, "error_message": "it differs"}
-    sound, failed = (render_markdown(page.page(team_samples(1.25, more))) for more in ([], [failure]))
+    sound, failed = (page(team_samples(1.25, more)) for more in ([], [failure]))
     assert "serial result" in sound
     assert "serial result" not in failed
     assert f"{work}/prl" in failed
@@ -58,10 +62,10 @@ def test_a_row_that_differs_from_the_serial_result_is_named_and_not_called_exact
 
 @pytest.mark.parametrize(("lead", "library_wins"), [(1.25, False), (0.9, True)])
 def test_the_page_says_where_the_library_wins_and_shows_only_what_ran(lead, library_wins):
-    blocks = page.page(team_samples(lead))
-    assert ("oneTBB is faster" in render_markdown(blocks)) == library_wins
-    assert [block.id for block in blocks if isinstance(block, Table)] == ["parts.team"]
-    assert not any(isinstance(block, Figure) for block in blocks)
+    samples = team_samples(lead)
+    assert answers.team(samples).leads.lost == list(rows.TEAM_WORK.values()) * library_wins
+    assert ("oneTBB is faster" in page(samples)) == library_wins
+    assert page(samples).count("\n| ---") == 1
 
 
 @pytest.mark.parametrize(
@@ -75,13 +79,13 @@ def test_the_page_says_where_the_library_wins_and_shows_only_what_ran(lead, libr
 )
 def test_the_break_even_is_the_last_crossing_on_a_logarithmic_axis(speedups, cost):
     curve = {10.0**power: Estimate(value, value, value, 9) for power, value in enumerate(speedups)}
-    assert page.break_even(curve) == pytest.approx(cost)
+    assert answers.break_even(curve) == pytest.approx(cost)
 
 
 @pytest.mark.parametrize(("pass_seconds", "passes"), [(50, 9), (69, 8), (200, 6)])
 def test_a_slow_machine_makes_fewer_passes_but_enough_for_an_interval(pass_seconds, passes):
-    ends = (count for count in range(1, 10) if measuring.is_out_of_time(count, count * pass_seconds))
-    assert next(ends, 9) == passes
+    ends = (count for count in range(6, 10) if not measuring.needs_pass(None, count, count * pass_seconds))
+    assert next(ends) == passes
 
 
 def test_the_programs_of_the_filter_have_all_its_rows():
@@ -96,24 +100,16 @@ def test_the_programs_of_the_filter_have_all_its_rows():
 def test_the_manual_has_the_page_of_the_stored_samples():
     (archive,) = ROOT.glob("results/reference/bench-*/parts.tar.xz")
     with unpacked(archive) as folder:
-        drawn = files.page_files(json.loads((folder / files.SAMPLES).read_text()))
+        drawn = files.files_of_page(json.loads((folder / files.SAMPLES).read_text()))
     assert drawn[files.PAGE] == (ROOT / "docs" / files.PAGE).read_bytes()
     assert all((ROOT / "docs" / name).is_file() for name in drawn)
 
 
-def test_the_filter_keeps_every_row_of_an_earlier_release():
-    with unpacked(ROOT / "tests/stored/90f9ecc5/parts.tar.xz") as folder:
-        released = json.loads((folder / files.SAMPLES).read_text())["benchmarks"]
-    assert {short_name(row["name"]) for row in released} - rows.all_names() == set()
-
-
 def test_the_samples_of_an_earlier_release_keep_their_figures_and_are_called_so():
     with unpacked(ROOT / "tests/stored/90f9ecc5/parts.tar.xz") as folder:
-        blocks = page.page(Samples(json.loads((folder / files.SAMPLES).read_text())))
-    tables = {block.id: block for block in blocks if isinstance(block, Table)}
-    assert set(tables) == {"parts.all_reduce", "parts.team", "parts.environments", "parts.plain"}
-    assert all(NOTHING not in row.cells for table in tables.values() for row in table.rows)
-    assert "earlier release" in render_markdown(blocks)
+        text = page(Samples(json.loads((folder / files.SAMPLES).read_text())))
+    assert text.count("\n| ---") == 4 and NOTHING not in text
+    assert "earlier release" in text
 
 
 @pytest.mark.parametrize(("recorded", "agrees"), [(1.4, False), (1.6, True), (5.9, True), (6.1, False)])
@@ -121,11 +117,10 @@ def test_a_part_is_compared_with_its_training_without_the_writing_and_reading(re
     training = next(training for training in trainings.TRAININGS if "all-reduce" in training.part)
     seconds = {training.benchmark: 4.0, training.write_and_read: 1.0, training.name: recorded}
     results = [result(name, launch, own) for name, own in seconds.items() for launch in range(6)]
-    blocks = page.page(Samples({"context": CONTEXT, "benchmarks": results}))
-    (table,) = (block for block in blocks if isinstance(block, Table) and block.id == "parts.trainings")
-    assert float(table.rows[0].cells[-1]) == pytest.approx(recorded / 3, abs=0.05)
-    assert (render_markdown(blocks).count(training.part) == 1) == agrees
-    assert (training.why_faster in render_markdown(blocks)) == (recorded < 1.5)
+    found = answers.in_trainings(Samples({"context": CONTEXT, "benchmarks": results}))
+    assert found.ratios == pytest.approx([recorded / 3])
+    cause = training.why_faster if recorded < 1.5 else ""
+    assert found.apart == ({} if agrees else {cause: [training.part]})
 
 
 def test_a_training_gives_the_cost_of_its_part_in_the_unit_of_the_benchmark():
@@ -144,9 +139,9 @@ def test_a_training_gives_the_cost_of_its_part_in_the_unit_of_the_benchmark():
 
 
 def bench(folder, program, pattern):
-    arguments = run_all.measuring_parser("bench", folder).parse_args([pattern, "--repetitions=2", "--min-time=0.001"])
+    arguments = measuring_parser("bench", folder).parse_args([pattern, "--repetitions=2", "--min-time=0.001"])
     arguments.build = PRL.parent
-    return run_all.run_selection(rows_of_programs([PRL.parent / "benchmarks" / program]), arguments)
+    return run_selection(rows_of_programs([PRL.parent / "benchmarks" / program]), arguments)
 
 
 def test_the_summary_has_the_fastest_repetition_of_each_row_once(tmp_path):
@@ -156,6 +151,19 @@ def test_the_summary_has_the_fastest_repetition_of_each_row_once(tmp_path):
     for row in every["benchmarks"]:
         fastest[row["name"]] = min(row["real_time"], fastest.get(row["name"], math.inf))
     assert [(row["name"], row["real_time"]) for row in summary["benchmarks"]] == list(fastest.items())
+
+
+def test_the_parts_are_measured_in_passes_and_drawn(tmp_path):
+    thread_rows = rows_of_programs([PRL.parent / "benchmarks/thread_team"])
+    chosen = [row for row in thread_rows if row.name.startswith("team/rollouts/steps:5/")]
+    arguments = measuring_parser("bench", tmp_path).parse_args(
+        ["--filter=parts", "--repetitions=2", "--min-time=0.001"]
+    )
+    arguments.build = PRL.parent
+    assert run_selection(chosen, arguments) == 0
+    samples = Samples(json.loads((tmp_path / files.SAMPLES).read_text()))
+    assert samples.rate(rows.PEAK).n == answers.team(samples).leads.by_work["rollouts of 5 steps"].n == 2
+    assert {path.name for path in tmp_path.glob("*.*")} >= {files.PAGE, "summary.json"}
 
 
 def test_a_run_that_measured_nothing_says_so_last(tmp_path, capsys, monkeypatch):

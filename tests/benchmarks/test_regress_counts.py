@@ -8,12 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from benchmarks.programs import BenchmarkError
+from prl.launcher import BenchmarkError
 from benchmarks.regress import check, counts, run_counts
 from benchmarks.regress.__main__ import main
 from benchmarks.regress.building import Side
 from benchmarks.regress.counting import Counted
 from benchmarks.regress.counts import compare_counts, read_expected, write_expected
+from benchmarks.regress.outcome import Circumstances
 from benchmarks.regress.record import Check, SavedBase
 from benchmarks.regress.run_counts import counts_of
 
@@ -43,7 +44,7 @@ def test_a_commit_that_is_checked_out_declares_its_own_counts(tmp_path: Path, mo
         if declared:
             (tmp_path / "benchmarks/regress").mkdir(parents=True)
             write_expected(declared, tmp_path / "benchmarks/regress/counts.json")
-        (row,), *_ = check.compare_sides(None, SavedBase("b", {}, {}, {"a": 10}), side, Check({}, {}, {}))
+        (row,), *_ = check.compare_sides(None, SavedBase("b", {}, {}, {"a": 10}), side, Check({}, {}, {}), Circumstances())
         assert row.red == is_red
 
 

@@ -13,10 +13,10 @@ from benchmarks.regress.callgrind import count_instructions
 from benchmarks.regress.footprint import peak_bytes
 from benchmarks.regress.intended import read_intended
 from benchmarks.regress.learning import TASKS, compare_learning, train
-from benchmarks.regress.planted import LEARNING_FAULT, PLANTS, planted_text
 from benchmarks.regress.quick_set import QUICK_SET, ROWS_OF_PROGRAM, is_timed
 from benchmarks.regress.record import read_base
-from benchmarks.table import short_name
+from prl.bench.results import short_name
+from tests.quality.planted import LEARNING_FAULT, PLANTS, planted_text
 
 # A round's name has no word for a central learner, inference at the workers or the synchronous schedule.
 UNNAMED = {"none", "workers", "lock-step"}

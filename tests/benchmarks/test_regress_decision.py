@@ -2,12 +2,19 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+from pathlib import Path
+
 import numpy as np
 import pytest
 
-from benchmarks.regress.batches import Batches, judge
+from benchmarks.regress.batches import Batches, MeasureSetting, judge
 from benchmarks.regress.decision import Pair, compare, compare_apart, confirmed, ratio_of_medians, suspects
-from benchmarks.regress.report import Outcome, as_markdown, as_text, summary
+from benchmarks.regress.outcome import Circumstances, Outcome
+from benchmarks.regress import untimed
+from benchmarks.regress.intended import parse_acceptance
+from prl.machine_load import Load
+from benchmarks.regress.report import as_markdown, as_text, summary, time_table
 from prl.statistics import tail_probability
 
 THRESHOLD = 0.1
@@ -117,24 +124,38 @@ def outcome(first_slowdown: float, second_slowdown: float) -> Outcome:
     batches.second = {"returns/gae/1024": [list(pair) for pair in batch(generator, second_slowdown, 0.01)]}
     batches.again = judge(batches.second, {}, 1)
     batches.regressions = confirmed(batches.comparisons, batches.again, THRESHOLD)
-    return Outcome(batches, THRESHOLD, (), 0, ("machine quiet",))
+    return Outcome(batches, THRESHOLD)
 
 
 def test_the_report_names_what_is_slower_first() -> None:
     red = outcome(0.3, 0.3)
     assert red.red
-    assert summary(red) == "REGRESSION: slower by more than 10 %: returns/gae/1024"
-    lines = as_text(red).splitlines()
-    assert lines[2].startswith("returns/gae/1024") and lines[2].endswith("slower")
-    assert lines[3].startswith("step/own/adam") and lines[3].endswith("faster")
-    assert "| **returns/gae/1024** |" in as_markdown(red) and "machine quiet" in as_markdown(red)
+    assert summary(red).startswith("REGRESSION") and "returns/gae/1024" in summary(red)
+    table = time_table(red)
+    assert table.column("benchmark") == ["returns/gae/1024", "step/own/adam"]
+    assert table.column("verdict") == ["slower", "faster"]
+    assert [change.value for change in table.column("change of time")] == pytest.approx([0.3, -0.3], abs=0.02)
+    assert "| **returns/gae/1024** |" in as_markdown(red)
+
+
+def test_the_report_gives_all_circumstances() -> None:
+    facts = Circumstances("0a1b", "2c3d", "the merge base", MeasureSetting(6, 0.05, THRESHOLD), {"libraries": ({"mpi": "4.1"}, {"mpi": "5.0"})})
+    facts.uncounted = {"base": ["it crashed"]}
+    facts.new_counts = 17
+    facts.instructions = untimed.COUNTED_FOR_AVX2
+    facts.load = Load(0.5, 0.0, 2.0, 2)
+    facts.history = Path("m.jsonl")
+    found = replace(outcome(0.3, 0.3), circumstances=facts, intended=[parse_acceptance("step*<20%=why")])
+    for text in (as_text(found), as_markdown(found)):
+        said = ("0a1b", "2c3d", "unreliable", "4.1", "5.0", "it crashed", "17", "AVX2", "busy", "m.jsonl", "step*")
+        assert [part for part in said if part not in text] == []
 
 
 def test_what_is_slower_only_once_is_shown_and_not_red() -> None:
     green = outcome(0.3, 0.0)
     assert not green.red
     assert "slower once, not again" in as_text(green)
-    assert summary(green) == "no regression: nothing was found to be slower by more than 10 %"
+    assert summary(green).startswith("no regression")
 
 
 def test_a_record_as_base_is_compared_without_pairs() -> None:

@@ -11,13 +11,14 @@ import pytest
 from patience import HANG_SECONDS
 from program import PRL
 
-from benchmarks.programs import Benchmark, run_launch
 from benchmarks.regress import decision, interleaving, paired_turns, waiting
 from benchmarks.regress.__main__ import parse_arguments, request_of
 from benchmarks.regress.batches import run_batches
 from benchmarks.regress.interleaving import Sides
+from benchmarks.regress.outcome import Outcome
 from benchmarks.regress.pairing import SideFailedError, measured_repetitions, run_duet, run_in_turns
-from benchmarks.regress.report import Outcome, headline
+from benchmarks.regress.report import headline
+from prl.bench.programs import Benchmark, run_launch
 
 SIDES = ("base", "head")
 OPTIONS = ["--benchmark_min_time=0.0001", "--benchmark_repetitions=3"]
@@ -129,7 +130,7 @@ def check(monkeypatch):
         request = request_of(parse_arguments(options.split()))
         sides = Sides(*([Benchmark(Path(side), name)] for side in SIDES))
         batches = run_batches(sides, request.measure, {}, quiet=True)
-        return Outcome(batches, request.measure.threshold, (), 0, (), strict=request.strict)
+        return Outcome(batches, request.measure.threshold, strict=request.strict)
 
     return checked
 

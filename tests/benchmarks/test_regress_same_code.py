@@ -5,10 +5,10 @@ import subprocess
 
 import pytest
 
-from benchmarks.programs import BenchmarkError
 from benchmarks.regress.building import Side
 from benchmarks.regress.revisions import default_base, git, named_base, tree_commit
 from benchmarks.regress.same_code import same_programs
+from prl.launcher import BenchmarkError
 
 FILES = {
     "main.cpp": '#include "info.hpp"\nconst char* said[] = {PRL_BUILD_COMMIT, DATA, "prl.env_host"};\nint main() {}\n',

@@ -12,17 +12,19 @@ from types import SimpleNamespace
 
 import pytest
 
-from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks
+from prl.bench.programs import Benchmark, find_benchmarks
+from prl.launcher import BenchmarkError
 from benchmarks.regress import building
 from benchmarks.regress.__main__ import main, parse_arguments, request_of
 from benchmarks.regress.batches import Batches, MeasureSetting, run_batches
 from benchmarks.regress.building import BuildSetting, Side, build_side
 from benchmarks.regress.check import check_machine, finish
 from benchmarks.regress.interleaving import Sides, launch, seconds_of, sides_in_turn
-from benchmarks.regress.planted import PLANTS, planted_text
-from benchmarks.regress.power import detection_rate
+from tests.quality.planted import PLANTS, planted_text
+from tests.quality.power import detection_rate
 from benchmarks.regress.record import Check, read_base, write_record
-from benchmarks.regress.report import Outcome, summary
+from benchmarks.regress.outcome import Outcome
+from benchmarks.regress.report import summary
 from benchmarks.regress.revisions import ROOT, check_out, default_base, named_base, named_head
 from benchmarks.regress.selection import against_record, chosen, paired
 from prl import machine_load
@@ -188,7 +190,7 @@ def test_as_a_hook_the_check_leaves_the_users_commit_and_branch_alone(repository
     )
     hook = repository / ".git/hooks" / ("pre-commit" if "commit" in command else "post-checkout")
     once = f"mkdir {tmp_path}/called || exit 1"
-    hook.write_text(f'#!/bin/sh\n{once}\nPYTHONPATH={ROOT} {sys.executable} -c "{code}" {base}\n')
+    hook.write_text(f'#!/bin/sh\n{once}\nPYTHONPATH={ROOT}:{ROOT}/python {sys.executable} -c "{code}" {base}\n')
     hook.chmod(0o755)
     (linked / "file").write_text("3")
     git(linked, *command)
@@ -315,15 +317,15 @@ def test_a_record_that_is_the_base_stays(tmp_path: Path) -> None:
     write_record(base, Check({}, head, {}, first={"b": [[1.0]]}))
     before = base.read_bytes()
     request = request_of(parse_arguments(["--base", str(base), "--output", str(tmp_path)]))
-    finish(request, Outcome(None, 0.1, [], 0, []), Check({}, head, {}, first={"b": [[2.0]]}))
+    finish(request, Outcome(None, 0.1), Check({}, head, {}, first={"b": [[2.0]]}))
     assert base.read_bytes() == before
     assert read_base(tmp_path / "record-against-base.json").seconds == {"b": [2.0]}
 
 
 def test_a_threshold_is_shown_as_it_was_given() -> None:
     nothing = Batches({}, {})
-    assert "slower by more than 2.5 %" in summary(Outcome(nothing, 0.025, [], 0, []))
-    assert "slower by more than 7 %" in summary(Outcome(nothing, 0.07, [], 0, []))
+    assert "slower by more than 2.5 %" in summary(Outcome(nothing, 0.025))
+    assert "slower by more than 7 %" in summary(Outcome(nothing, 0.07))
 
 
 # --- the machine, and slowdowns to find

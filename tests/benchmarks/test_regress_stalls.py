@@ -7,10 +7,10 @@ from types import SimpleNamespace
 import numpy as np
 import pytest
 
-from benchmarks.programs import Benchmark
 from benchmarks.regress import batches, decision, interleaving, paired_turns
 from benchmarks.regress.__main__ import parse_arguments, request_of
 from benchmarks.regress.interleaving import Sides
+from prl.bench.programs import Benchmark
 
 COST = 0.2
 ROWS_OF_A_CHECK = 50

@@ -7,7 +7,6 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from benchmarks.programs import Benchmark, BenchmarkError
 from benchmarks.regress import callgrind, check, decision, interleaving, learning, untimed
 from benchmarks.regress.__main__ import parse_arguments, request_of
 from benchmarks.regress.batches import MeasureSetting, run_batches, shared_drift
@@ -15,10 +14,13 @@ from benchmarks.regress.building import BuildSetting, Side
 from benchmarks.regress.counts import compare_counts, cost_findings
 from benchmarks.regress.intended import FILE, Intention, in_force, parse_acceptance, read_intended
 from benchmarks.regress.interleaving import Sides
+from benchmarks.regress.outcome import Outcome
 from benchmarks.regress.record import Check, SavedBase, write_record
-from benchmarks.regress.report import Outcome, as_markdown, headline, summary
+from benchmarks.regress.report import as_markdown, headline, summary
 from benchmarks.regress.selection import select_rows, worth_timing
 from benchmarks.regress.verdicts import Finding
+from prl.bench.programs import Benchmark
+from prl.launcher import BenchmarkError
 
 # What base and head give in their launches, again and again: wall times, or an error.
 ROWS = {
@@ -65,7 +67,7 @@ def timed(monkeypatch):
 
 def test_each_row_gets_its_own_verdict_and_clear_rows_stop_early(timed):
     batches = timed(ROWS)
-    outcome = Outcome(batches, 0.1, (), 0, ())
+    outcome = Outcome(batches, 0.1)
     assert {row.name: row.verdict for row in outcome.rows} == {name: row[2] for name, row in ROWS.items()}
     assert len(batches.first["steady"]) < len(batches.first["sleeps"]) < 20 < len(batches.first["scatters"])
     first_line = as_markdown(outcome).splitlines()[0]
@@ -75,7 +77,7 @@ def test_each_row_gets_its_own_verdict_and_clear_rows_stop_early(timed):
 
 def test_scatter_of_head_alone_is_undecided_and_not_the_machines(timed):
     batches = timed(["scatters"])
-    assert headline(Outcome(batches, 0.1, (), 0, ())).startswith("undecided")
+    assert headline(Outcome(batches, 0.1)).startswith("undecided")
     assert shared_drift(batches) is None
 
 
@@ -88,9 +90,9 @@ def test_a_slower_row_is_cleared_as_rarely_as_the_gamblers_ruin_says():
 def test_only_the_named_rows_are_accepted(timed):
     batches = timed(["sleeps"])
     accepted = [parse_acceptance("sle*=waits for x=1")]
-    outcome = Outcome(batches, 0.1, (), 0, (), (), accepted)
+    outcome = Outcome(batches, 0.1, intended=accepted)
     assert not outcome.red and "waits for x=1" in as_markdown(outcome)
-    assert Outcome(batches, 0.1, (), 0, (), [Finding("learning/ppo", "slower")], accepted).red
+    assert Outcome(batches, 0.1, (), 0, [Finding("learning/ppo", "slower")], accepted).red
     with pytest.raises(BenchmarkError, match="reason"):
         parse_acceptance("sleeps")
 
@@ -103,16 +105,16 @@ def test_a_row_is_accepted_only_up_to_its_limit(timed, tmp_path):
         (tmp_path / FILE).write_text(f"[[accepted]]\nrows = 'sle*'\nreason = 'why'\nat_most = {limit}")
         accepted = read_intended(tmp_path)
         assert accepted == [parse_acceptance(f"sle*<{limit}%=why")]
-        assert Outcome(batches, 0.1, (), 0, (), (), accepted).red == is_red
+        assert Outcome(batches, 0.1, intended=accepted).red == is_red
     costs = cost_findings(
         {"instructions: a": 100, "instructions: b": 100}, {"instructions: a": 119, "instructions: b": 121}
     )
-    assert Outcome(None, 0.1, (), 0, (), costs, [parse_acceptance("*<20=why")]).slower == ["instructions: b"]
+    assert Outcome(None, 0.1, (), 0, costs, [parse_acceptance("*<20=why")]).slower == ["instructions: b"]
 
 
 def test_an_entry_without_a_limit_does_not_lift_another_ones():
     accepted = [parse_acceptance("*=any"), parse_acceptance("a*<20%=why")]
-    assert Outcome(None, 0.1, (), 0, (), [Finding("a", "slower", ratio=1.9)], accepted).slower == ["a"]
+    assert Outcome(None, 0.1, (), 0, [Finding("a", "slower", ratio=1.9)], accepted).slower == ["a"]
 
 
 @pytest.mark.parametrize("limit", ["=20%", "20,5%", "-5%", "0%", "1.2x"])
@@ -237,9 +239,9 @@ def test_a_reworded_entry_is_old_and_a_second_one_is_new(kind):
 
 
 def test_the_last_line_claims_no_more_than_was_found(timed):
-    line = summary(Outcome(timed(["scatters"]), 0.1, (), 0, ()))
+    line = summary(Outcome(timed(["scatters"]), 0.1))
     assert line.startswith("undecided") and "scatters" in line
-    assert "nothing was timed" in summary(Outcome(timed(["needs a device"]), 0.1, (), 0, ()))
+    assert "Nothing was timed" in summary(Outcome(timed(["needs a device"]), 0.1))
 
 
 def test_costs_of_one_side_are_gone_or_new():

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 from program import PRL
 
-from benchmarks.programs import mpirun
+from prl.bench.programs import mpirun
 
 # Each wrapper loses the data of one large call, the fifth, so that the first and the last result are still right.
 SKIPPING_MPI = """

@@ -9,11 +9,12 @@ import pytest
 from patience import HANG_SECONDS
 from program import PRL, missing_gpu
 
-from benchmarks.matrix_figure import matrix_figure, speedups
-from benchmarks.programs import find_benchmarks, run_launch
-from benchmarks.run_all import run_program, select
-from benchmarks.speedup import serial_name
-from benchmarks.table import short_name, was_not_run
+from prl.bench.filters import select
+from prl.bench.matrix_figure import matrix_figure, speedups
+from prl.bench.passes import launch_rows
+from prl.bench.programs import find_benchmarks, run_launch
+from prl.bench.results import short_name, was_not_run
+from prl.bench.speedup import serial_name
 
 
 @pytest.fixture(scope="module")
@@ -42,14 +43,14 @@ def test_every_pair_of_prl_list_has_a_row_and_no_other(rows):
 def test_rows_of_each_kind_run_and_are_drawn(rows):
     pattern = r"^(dqn/round/(serial|processes_split|mpi_free)|q-learning/round/(serial_model|mpi_model_gradients))/"
     pattern += r"workers:[12](/ranks:3)?$"
-    document, failures = run_program(select(rows, pattern), 1, 0.001)
-    matrix = speedups(document["benchmarks"])
-    assert failures == []
+    launched = launch_rows(select(rows, pattern), 1, 0.001)
+    matrix = speedups(launched.results)
+    assert launched.failures == []
     assert {column: set(modes) for column, modes in matrix.items()} == {
         "dqn": {"processes, all-reduce", "mpi, async"},
         "q-learning, model": {"mpi, gradients"},
     }
-    assert b"<svg" in matrix_figure(matrix)
+    assert matrix_figure(matrix).axes
 
 
 @pytest.mark.parametrize("algorithm", ["q-learning", "sarsa"])

@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 import os
-import sys
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from benchmarks import run_all
-from benchmarks.programs import Benchmark, BenchmarkError, find_benchmarks, launches, mpirun, run_launch
-from benchmarks.repetitions import fastest, in_order, repeated
-from benchmarks.run_all import select
-from benchmarks.table import rate_text, render, short_name, time_text
+from prl.bench.programs import Benchmark, find_benchmarks, launches, mpirun, run_launch
+from prl.launcher import BenchmarkError
+from prl.bench.results import fastest
+from prl.bench.programs import repeated
+from prl.bench.filters import select
+from prl.bench.table import benchmark_table, not_run, rate
+from prl.bench.results import short_name
 
 NAMES = ("ppo/round/serial/workers:1/manual_time", "ppo/round/threads/workers:4/manual_time", "ppo/round/mpi_split/workers:4")
 
@@ -59,9 +61,7 @@ def test_mpirun_starts_more_ranks_than_it_counts_cores() -> None:
     assert "mpi_yield_when_idle" not in mpirun(1)
 
 
-def test_no_earlier_document_stands_for_a_program_that_fails(
-    folder: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_no_earlier_document_stands_for_a_program_that_fails(folder: Path, tmp_path: Path) -> None:
     program, output = folder / "training_round", tmp_path / "output"
     program.write_text("#!/bin/sh\ncase $* in *list_tests*) echo a;; *) exit 3;; esac\n")
     output.mkdir()
@@ -69,8 +69,7 @@ def test_no_earlier_document_stands_for_a_program_that_fails(
         (output / f"{name}.json").write_text("{}")
     (tmp_path / "build").mkdir()
     (tmp_path / "build/benchmarks").symlink_to(folder)
-    monkeypatch.setattr(sys, "argv", ["run_all", "--build", str(tmp_path / "build"), "--output", str(output)])
-    assert run_all.main() == 1
+    assert run_all.main(["--build", str(tmp_path / "build"), "--output", str(output)]) == 1
     assert [file.name for file in output.iterdir()] == ["transport.json"]
 
 
@@ -89,9 +88,7 @@ def test_names_and_figures_are_readable() -> None:
     assert short_name("ppo/round/mpi/workers:4/wait:100us/iterations:4/manual_time") == "ppo/round/mpi/workers:4/wait:100us"
     assert short_name("agreement/update/threads/members:2/real_time") == "agreement/update/threads/members:2"
     assert short_name("step/pull/real_time/threads:2") == "step/pull/threads:2"
-    assert time_text(2.5e-7) == "250 ns"
-    assert time_text(0.0123) == "12.3 ms"
-    assert rate_text(1.09e9, "steps/s") == "1.09 G steps/s"
+    assert str(rate(1.09e9, "steps/s")) == "1.09 G steps/s"
 
 
 def test_the_fastest_repetition_stands_for_a_benchmark() -> None:
@@ -103,13 +100,6 @@ def test_the_fastest_repetition_stands_for_a_benchmark() -> None:
     assert fastest([*results, failed, results[1]]) == [results[2], failed]
 
 
-def test_results_in_random_order_are_put_in_the_programs() -> None:
-    random = [(1, 0, 1), (0, 1, 0), (1, 0, 0), (0, 0, 0)]
-    places = ("family_index", "per_family_instance_index", "repetition_index")
-    ordered = in_order([dict(zip(places, result, strict=True)) for result in random])
-    assert [tuple(result.values()) for result in ordered] == sorted(random)
-
-
 def test_ranks_repeat_in_the_same_order() -> None:
     local, ranks = ([Benchmark(Path("p"), name)] for name in ("a", "a/mpi/ranks:2"))
     assert any("random" in option for option in repeated(local, 5, 0.1))
@@ -117,26 +107,17 @@ def test_ranks_repeat_in_the_same_order() -> None:
     assert repeated(local, 1, 0.1) == ["--benchmark_min_time=0.1"]
 
 
-def test_a_failed_benchmark_is_a_row_with_its_reason() -> None:
-    good = {"name": "a/real_time", "real_time": 2.0, "time_unit": "ms", "steps/s": 5e6, "label": "oversubscribed"}
-    bad = {"name": "b", "error_occurred": True, "error_message": "worker 1 died"}
-    lines = render([good, bad]).splitlines()
-    assert lines[2].split() == ["a", "2.00", "ms", "5.00", "M", "steps/s", "oversubscribed"]
-    assert lines[3].split() == ["b", "failed", "worker", "1", "died"]
-
-
-def test_a_round_shows_its_largest_loss_unless_it_has_none() -> None:
-    serial = {"name": "a", "real_time": 2.0, "time_unit": "ms", "share_work": 1.0, "share_serial": 0.0}
-    threads = serial | {"share_work": 0.6, "share_serial": 0.1, "share_uneven": 0.3}
-    lines = render([serial, threads]).splitlines()
-    assert [line.split()[3:] for line in lines[2:]] == [[], ["uneven", "30", "%"]]
-
-
-def test_columns_stand_where_a_row_has_something_in_them() -> None:
-    known = {"name": "a", "real_time": 2.0, "time_unit": "ms", "share_of_limit": 0.42, "communication": 0.011}
-    unknown = {"name": "b", "real_time": 2.0, "time_unit": "ms"}
-    lines = render([known, unknown]).splitlines()
-    assert lines[0].split() == ["share", "of", "time", "com-"]
-    assert lines[1].split() == ["benchmark", "time", "rate", "the", "limit", "municating"]
-    assert [line.split() for line in lines[3:]] == [["a", "2.00", "ms", "42", "%", "1.1", "%"], ["b", "2.00", "ms"]]
-    assert render([unknown]).splitlines()[0].split() == ["benchmark", "time", "rate"]
+def test_the_table_has_the_rows_that_ran_or_failed_and_only_filled_columns() -> None:
+    serial = {"name": "a/real_time", "real_time": 2.0, "time_unit": "ms", "steps/s": 5e6, "share_serial": 0.0}
+    threads = serial | {"name": "b", "share_serial": 0.1, "share_uneven": 0.3, "share_of_limit": 0.42}
+    failed = {"name": "c", "error_occurred": True, "error_message": "worker 1 died"}
+    gpu = {"name": "d", "error_occurred": True, "error_message": "not run: no driver"}
+    table = benchmark_table("program", [serial, threads, failed, gpu])
+    assert {heading: [str(cell or "") for cell in table.column(heading)] for heading in table.columns} == {
+        "benchmark": ["a", "b", "c"],
+        "shortest time": ["2.00 ms", "2.00 ms", "failed"],
+        "best rate": ["5.00 M steps/s", "5.00 M steps/s", ""],
+        "share of the limit": ["", "42 %", ""],
+        "main overhead": ["", "uneven 30 %", ""],
+    }
+    assert not_run([serial, failed, gpu]) == {"no driver": ["d"]}

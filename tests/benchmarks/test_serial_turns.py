@@ -1,20 +1,21 @@
 """Rounds take turns with their serial rows, and `make bench` builds, prints and draws what belongs to them."""
 
 import re
-from pathlib import Path
 
 import pytest
 from matplotlib.patches import Rectangle
 from program import PRL, ROOT
 
-from benchmarks import matrix_figure
-from benchmarks.filters import PICTURES, matching
-from benchmarks.needed_programs import PROGRAMS_WITH, build_rows, programs_for
-from benchmarks.programs import Benchmark, find_benchmarks
-from benchmarks.repeatability import comparison
-from benchmarks.run_all import run_program
-from benchmarks.speedup import SERIAL_RATE, serial_name, summarise, with_serial_rows
-from benchmarks.table import render, short_name
+from benchmarks.repeatability import compare_runs
+from prl.bench import matrix_figure
+from prl.bench.filters import PICTURES, matching
+from prl.bench.needed_programs import PROGRAMS_WITH, programs_for, rows_built_by
+from prl.bench.passes import launch_rows
+from prl.bench.programs import Benchmark, find_benchmarks
+from prl.bench.results import short_name
+from prl.bench.speedup import SERIAL_RATE, serial_name, summarise, with_serial_rows
+from prl.bench.table import benchmark_table, fitted
+from prl.report.pages import table_text
 
 FOLDER = PRL.parent / "benchmarks"
 SERIAL = "a2c/round/serial/workers:1/manual_time"
@@ -36,9 +37,9 @@ def readme_filter():
 
 def test_each_repetition_keeps_the_rate_of_its_serial_turn(rows):
     chosen = with_serial_rows(matching(rows, "^dqn/round/(mpi/workers:2|threads/workers:2)/busy"), rows)
-    document, failures = run_program(chosen, 3, 0.001)
-    assert failures == []
-    serial, threads, mpi = (document["benchmarks"][first : first + 3] for first in (0, 3, 6))
+    launched = launch_rows(chosen, 3, 0.001)
+    assert launched.failures == []
+    serial, threads, mpi = (launched.results[first : first + 3] for first in (0, 3, 6))
     for own in (threads, mpi):
         assert [result[SERIAL_RATE] for result in own] == [result["steps/s"] for result in serial]
     # No round is faster than its steps' cost of 100 us allows.
@@ -48,19 +49,19 @@ def test_each_repetition_keeps_the_rate_of_its_serial_turn(rows):
 def test_every_algorithms_costly_round_runs_and_so_does_auto(rows):
     pytest.importorskip("mujoco")
     chosen = matching(rows, r"/round/serial\w*/workers:1/(Half|busy)|^a2c/round/auto$")
-    document, failures = run_program(chosen, 1, 0.001)
-    assert failures == []
-    timed = {result["name"].split("/")[0] for result in document["benchmarks"] if result["real_time"] > 0}
+    launched = launch_rows(chosen, 1, 0.001)
+    assert launched.failures == []
+    timed = {result["name"].split("/")[0] for result in launched.results if result["real_time"] > 0}
     assert timed == {row.name.split("/")[0] for row in matching(rows, "/round/")}
-    assert not any(result.get("error_occurred") for result in document["benchmarks"])
+    assert not any(result.get("error_occurred") for result in launched.results)
 
 
 def test_a_row_that_fails_in_its_turn_is_reported_and_the_others_are_timed(rows):
     real = matching(rows, "^a2c/round/(serial/workers:1|threads/workers:2)$")
     missing = Benchmark(real[0].program, "a2c/round/nothing/workers:2")
-    document, failures = run_program([*real, missing], 1, 0.001)
-    assert len(failures) == 1
-    assert [SERIAL_RATE in result for result in document["benchmarks"]] == [False, True]
+    launched = launch_rows([*real, missing], 1, 0.001)
+    assert len(launched.failures) == 1
+    assert [SERIAL_RATE in result for result in launched.results] == [False, True]
 
 
 def test_the_speedup_is_that_of_the_pairs_whatever_the_drift():
@@ -68,18 +69,20 @@ def test_the_speedup_is_that_of_the_pairs_whatever_the_drift():
     ratios = [1.5, 1.4, 1.6, 1.5, 1.5, 1.5]
     own = repetitions(THREADS, [rate * ratio for rate, ratio in zip(drift, ratios, strict=True)])
     paired = [result | {SERIAL_RATE: rate} for result, rate in zip(own, drift, strict=True)]
-    _, threads = summary = summarise(repetitions(SERIAL, [1] * 6) + paired)
+    _, threads = summarise(repetitions(SERIAL, [1] * 6) + paired)
     assert threads["speedup"] == pytest.approx(1.5)
-    assert "[1.40, 1.60]" in render(summary)
+    assert (threads["estimate"].low, threads["estimate"].high) == pytest.approx((1.4, 1.6))
 
 
-def test_tables_fit_100_columns_and_lose_no_figure(rows):
+@pytest.mark.parametrize("width", [100, 120])
+def test_tables_fit_the_terminal_and_lose_no_figure(rows, width):
     longest = max((row.name for row in rows), key=lambda name: len(short_name(name)))
     figures = {"share_of_limit": 0.42, "communication": 0.011, "share_synchronisation": 0.33, "label": "oversubscribed"}
     results = repetitions(SERIAL, [1e6] * 3) + repetitions(THREADS, [1.4e6, 1.5e6, 1.6e6], **figures)
     failed = {"name": longest, "error_occurred": True, "error_message": "a long reason " * 20}
-    table = render(summarise([*results, failed]))
-    assert max(map(len, table.splitlines())) <= 100
+    parts = fitted(benchmark_table("rounds", summarise([*results, failed])), width)
+    table = "\n".join(table_text(part, width) for part in parts)
+    assert max(map(len, table.splitlines())) <= width
     assert {"1.50", "42", "1.1", "33", "oversubscribed", "failed"} <= set(table.split())
 
 
@@ -109,12 +112,10 @@ def test_the_programs_of_a_filter_have_all_its_rows(rows, pattern):
     ("pattern", "needs_libtorch"),
     [(readme_filter(), False), ("^returns/", False), ("^a2c/round/gpu/", True), ("^product/", True), ("gae", True)],
 )
-def test_libtorch_is_built_only_for_rows_that_need_it(tmp_path: Path, pattern, needs_libtorch):
-    make = tmp_path / "make"
-    make.write_text(f'#!/bin/sh\necho "$@" >>{tmp_path}/calls\n')
-    make.chmod(0o755)
-    assert matching(build_rows(pattern, FOLDER, str(make)), pattern)
-    assert ("prl_torch_library" in (tmp_path / "calls").read_text()) == needs_libtorch
+def test_libtorch_is_built_only_for_rows_that_need_it(pattern, needs_libtorch):
+    built = set()
+    assert matching(rows_built_by(built.update, pattern, FOLDER), pattern)
+    assert ("prl_torch_library" in built) == needs_libtorch
 
 
 def matrix_of(threads_rates, mpi_rates):
@@ -122,33 +123,27 @@ def matrix_of(threads_rates, mpi_rates):
     return matrix_figure.speedups(repetitions(SERIAL, [10] * 6) + repetitions(THREADS, threads_rates) + mpi)
 
 
-def test_an_undecided_cell_is_grey_and_an_oversubscribed_one_is_marked(monkeypatch):
-    figures = []
-    monkeypatch.setattr(matrix_figure, "svg_bytes", figures.append)
-    matrix_figure.five_modes_figure(matrix_of([8, 12, 12, 12, 13, 15], [14, 15, 15, 15, 15, 16]))
-    (axes,) = figures[0].axes
+def test_an_undecided_cell_is_grey_and_an_oversubscribed_one_is_marked():
+    figure = matrix_figure.five_modes_figure(matrix_of([8, 12, 12, 12, 13, 15], [14, 15, 15, 15, 15, 16]))
+    (axes,) = figure.axes
     assert {"1.20", "1.50*"} <= {text.get_text() for text in axes.texts}
     (grey,) = (patch for patch in axes.patches if isinstance(patch, Rectangle))
     assert axes.get_xticklabels()[round(grey.get_center()[0])].get_text() == "threads"
 
 
 def test_two_runs_are_compared_cell_by_cell():
-    lines = comparison(matrix_of([15] * 6, [15] * 6), matrix_of([16] * 6, [25] * 6), 2).splitlines()
-    assert lines[0].startswith("1 of 2 ")
-    assert ["mpi" in line for line in lines] == [False, True, False, True]
+    found = compare_runs(matrix_of([15] * 6, [15] * 6), matrix_of([16] * 6, [25] * 6), 2)
+    assert found.common == 2
+    assert found.apart.column("row and mode") == found.too_fast.column("row and mode") == ["a2c: mpi"]
 
 
 def test_an_iteration_that_averages_asynchronous_rounds_has_the_steps_of_one(rows):
-    document, _ = run_program(matching(rows, "^dqn/round/(serial/workers:1|threads_server_free/workers:2)$"), 1, 1e-6)
-    serial, asynchronous = (result["steps/s"] * result["real_time"] for result in document["benchmarks"])
+    launched = launch_rows(matching(rows, "^dqn/round/(serial/workers:1|threads_server_free/workers:2)$"), 1, 1e-6)
+    serial, asynchronous = (result["steps/s"] * result["real_time"] for result in launched.results)
     assert asynchronous == pytest.approx(serial)
-
-
-def test_a_comparison_says_why_a_speedup_has_no_interval():
-    assert "repetitions" in comparison(matrix_of([15], [15]), matrix_of([15], [25]), 2)
 
 
 @pytest.mark.parametrize("quiet", [False, True])
 def test_only_a_quiet_launch_does_not_announce_its_turns(rows, capsys, quiet):
-    run_program(matching(rows, "^a2c/round/(serial/workers:1|threads/workers:2)$"), 1, 0.001, quiet)
+    launch_rows(matching(rows, "^a2c/round/(serial/workers:1|threads/workers:2)$"), 1, 0.001, quiet)
     assert (capsys.readouterr().out == "") == quiet

@@ -4,10 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from benchmarks.filters import matching, nearest_names
-from benchmarks.programs import Benchmark
-from benchmarks.speedup import serial_name, summarise, with_serial_rows
-from benchmarks.table import render
+from prl.bench.filters import matching, nearest_names
+from prl.bench.programs import Benchmark
+from prl.bench.speedup import serial_name, summarise, with_serial_rows
 
 NAMES = (
     "a2c/round/serial/workers:1/manual_time",
@@ -72,7 +71,6 @@ def test_speedup_efficiency_and_spread():
     serial, parallel = summarise([repetition(NAMES[0], 6), repetition(NAMES[1], 2.5), repetition(NAMES[1], 2)])
     assert "spread" not in serial
     assert (parallel["speedup"], parallel["efficiency"], parallel["spread"]) == (3, 0.75, 0.25)
-    assert {"3.00", "75", "25"} <= set(render([parallel]).split())
 
 
 def test_a_failed_serial_row_gives_no_speedup():
@@ -84,16 +82,3 @@ def test_a_rate_over_cpu_time_is_shown_over_wall_time():
     result = repetition("returns/gae/60", 3) | {"steps/s": 60}
     assert summarise([result])[0]["steps/s"] == 20
     assert result["steps/s"] == 60
-
-
-def test_a_narrow_terminal_gets_all_figures_within_its_width(monkeypatch):
-    results = []
-    for mode, time in [("serial/workers:1", 22.0), ("mpi/workers:2", 18.0)] * 9:
-        name = f"ppo/round/{mode}/HalfCheetah-v5/manual_time"
-        results.append({"name": name, "real_time": time, "time_unit": "ms", "steps/s": 256e3 / time})
-    monkeypatch.setenv("COLUMNS", "80")
-    in_a_log = render(summarise(results))
-    monkeypatch.setattr("sys.stdout.isatty", lambda: True)
-    on_screen = render(summarise(results))
-    assert max(map(len, on_screen.splitlines())) <= 80 < max(map(len, in_a_log.splitlines()))
-    assert set(on_screen.replace("-", "").split()) == set(in_a_log.replace("-", "").split())

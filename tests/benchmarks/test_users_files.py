@@ -1,6 +1,5 @@
 """No command replaces a file that prl did not write, unless an option names that file."""
 
-import io
 import os
 import shutil
 import subprocess
@@ -8,14 +7,10 @@ import sys
 
 import pytest
 from matplotlib.figure import Figure
-from plots.render.blocks import Row, Table
-from plots.render.files import write_files
 from program import PRL, ROOT
 
 from prl.output_file import write_output
-from prl.own_files import ForeignFileError, is_own
-from prl.report.figures.drawing import figure_options, style, svg_bytes
-from prl.report.render.latex import render_latex
+from prl.own_files import is_own
 from prl.study.running.archive_file import write_archive
 
 RELEASE = ROOT / "tests/stored/90f9ecc5"
@@ -30,7 +25,7 @@ MINE = '{"kind": "ablation", "schema_version": 1}'
 def call(command, folder):
     program = [PRL] if command.startswith("prl ") else [sys.executable, "-m"]
     words = [*program, *command.removeprefix("prl ").split()]
-    environment = os.environ | {"PYTHONPATH": str(ROOT)}
+    environment = os.environ | {"PYTHONPATH": f"{ROOT}:{ROOT}/python"}
     return subprocess.run(words, cwd=folder, env=environment, capture_output=True, text=True, timeout=120)
 
 
@@ -40,9 +35,7 @@ def call(command, folder):
         (BENCH, "codecs.json"),
         (f"benchmarks.run_all --draw {RELEASE}/parts.tar.xz --output .", "benchmark-results.md"),
         ("benchmarks.compare --report-only --output .", "report.md"),
-        ("benchmarks.diagnosis causes --output .", "diagnosis_causes.json"),
-        (f"benchmarks.modes --build {PRL.parent} --output .", "study/report.md"),
-        (f"benchmarks.modes --build {PRL.parent} --output .", "study/report.html"),
+        ("tests.quality.diagnosis causes --output .", "diagnosis_causes.json"),
         ("benchmarks.regress --output .", "report.md"),
         ("benchmarks.regress.history_figure --history history.jsonl", "history.svg"),
         ("prl reproduce --profile smoke --output .", "report.md"),
@@ -69,37 +62,6 @@ def test_the_regression_check_does_not_take_a_trainings_record_for_its_own(tmp_p
     (tmp_path / "report.md").write_text(MINE)
     assert "record.json" in call("benchmarks.regress --base no-such-commit --output .", tmp_path).stderr
     assert (tmp_path / "report.md").read_text() == MINE
-
-
-def drawing():
-    figure = Figure()
-    figure.subplots().plot([1, 2])
-    return figure
-
-
-def test_a_report_replaces_only_its_own_figures_and_latex_tables(tmp_path):
-    with figure_options({"pdf.fonttype": 3, "axes.grid": False}, pdf=True), style("a"):
-        svg = svg_bytes(drawing())
-    own = {"a.svg": svg, "a.pdf": svg.pdf, "a.tex": render_latex(Table("a", "A", ("x",), (Row(("1",)),)), "a")}
-    write_files(tmp_path, own | {"estimates.json": '{"kind": "estimates", "schema_version": 1}'})
-    write_files(tmp_path, dict.fromkeys(own, "new"))
-    users = {"a.tex": rb"\begin{table}"}
-    for form, date in (("svg", "Date"), ("pdf", "CreationDate")):
-        drawing().savefig(saved := io.BytesIO(), format=form, metadata={date: None})
-        users[f"a.{form}"] = saved.getvalue()
-    for name, content in users.items():
-        (tmp_path / name).write_bytes(content)
-        with pytest.raises(ForeignFileError, match="records"):
-            write_files(tmp_path, {name: "new"})
-        assert (tmp_path / name).read_bytes() == content
-
-
-def test_an_undated_pdf_is_known_by_its_svg(tmp_path):
-    with style("a"):
-        (tmp_path / "a.svg").write_bytes(svg_bytes(drawing()))
-    for metadata, own in (({"CreationDate": None}, True), ({}, False)):
-        drawing().savefig(tmp_path / "a.pdf", metadata=metadata)
-        assert is_own(tmp_path / "a.pdf") == own
 
 
 def test_prl_plot_knows_its_picture_only_by_its_mark(tmp_path):

@@ -11,6 +11,7 @@ from test_advice_model import workload
 
 from prl.advice import answer, checks, findings, page
 from prl.advice.problem import OutOfTime, Problem
+from prl.advice.question import Question
 from prl.errors import Error
 from prl.modes import value_of, with_usual_names
 
@@ -35,7 +36,7 @@ def advise(monkeypatch):
         monkeypatch.setattr(Problem, "launch", launch)
         monkeypatch.setattr(findings.workloads, "measure_or_shorten", lambda *_: work)
         monkeypatch.setattr(checks, "other_load", lambda: load)
-        return findings.advise(findings.Question(Problem(Path("prl"), ()), 1000.0))
+        return findings.advise(Question(Problem(Path("prl"), ()), 1000.0))
 
     return advise
 
@@ -94,7 +95,7 @@ def test_a_process_that_spins_is_other_load():
 
 def test_every_measured_point_has_its_mode_as_label(advise):
     found = advise()
-    curve = page.page(found).partition("<svg")[2]
+    curve = " ".join(page.scaling_curve(found).panels[0].get_legend_handles_labels()[1])
     assert all(with_usual_names(row["mode"]) in curve for row in found["measured"])
 
 

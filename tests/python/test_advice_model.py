@@ -3,16 +3,14 @@
 from dataclasses import asdict, replace
 
 import pytest
-from program import ROOT
 
-from benchmarks.advice.predictions import errors_by_kind
 from prl.advice import answer, page
+from prl.advice.amdahl import amdahl_limits
 from prl.advice.candidates import SERIAL, Candidate, candidates
-from prl.advice.model import Machine, published_errors, round_seconds, speedup
+from prl.advice.model import round_seconds, speedup
 from prl.advice.race import Race, contenders, survivors
 from prl.advice.workload import Workload
 from prl.modes import ALL_REDUCE, PIPELINED
-from prl.records import read_json
 
 
 def workload(collect, learn, cpu_share=1.0, deviation=0.0):
@@ -24,19 +22,41 @@ def workload(collect, learn, cpu_share=1.0, deviation=0.0):
 
 @pytest.mark.parametrize(("cpu_share", "cores", "gain"), [(1.0, 8, 8), (1.0, 2, 2 / 1.05), (0.0, 2, 8)])
 def test_rollout_workers_follow_amdahls_law(cpu_share, cores, gain):
-    predicted = speedup(workload(3.0, 1.0, cpu_share), Candidate("threads", 8), Machine(cores))
+    predicted = speedup(replace(workload(3.0, 1.0, cpu_share), cores=cores), Candidate("threads", 8))
     assert predicted == pytest.approx(4 / (3 / gain + 1), rel=1e-3)
 
 
 def test_a_pipeline_takes_the_longer_phase():
-    assert round_seconds(workload(4.0, 3.0), Candidate("threads", 2, PIPELINED), Machine(8)) == pytest.approx(3.0)
+    work = replace(workload(4.0, 3.0), cores=8)
+    assert round_seconds(work, Candidate("threads", 2, PIPELINED)) == pytest.approx(3.0)
 
 
-def test_a_slow_link_and_uneven_steps_cost_time():
-    one, even = Candidate("mpi", 2, ALL_REDUCE), workload(1.0, 1.0)
-    slow, fast = (round_seconds(even, one, Machine(1, 2, link)) for link in (1e6, 1e15))
-    assert slow - fast == pytest.approx(10 * 1e5 / 1e6, rel=1e-3)
-    assert speedup(workload(1.0, 1.0, deviation=1e-3), one, Machine(2)) < speedup(even, one, Machine(2))
+def test_uneven_steps_cost_time():
+    mode = Candidate("mpi", 2, ALL_REDUCE)
+    assert speedup(workload(1.0, 1.0, deviation=1e-3), mode) < speedup(workload(1.0, 1.0), mode)
+
+
+@pytest.mark.parametrize(
+    ("environments", "workers", "limits"),
+    [
+        (256, [4, 16, 64], [40 / 13, 160 / 25, 640 / 73]),
+        (9, [4, 9, 9], [40 / 13, 5, 5]),
+        (1, [1, 1, 1], [1, 1, 1]),
+    ],
+)
+def test_the_limit_is_amdahls_with_no_more_workers_than_environments(environments, workers, limits):
+    amdahl = amdahl_limits(replace(workload(9.0, 1.0), environments=environments))
+    assert amdahl["collection_share"] == 0.9
+    assert {row["cores"]: row["rollout_workers"] for row in amdahl["limits"]} == dict(
+        zip((4, 16, 64), workers, strict=True)
+    )
+    assert [row["limit"] for row in amdahl["limits"]] == pytest.approx(limits)
+    shown = answer.text(findings(held=5) | {"amdahl": amdahl})
+    assert all(f"{limit:.2f}" in shown.partition("Amdahl")[2] for limit in limits)
+
+
+def test_there_is_no_limit_where_learning_was_not_timed():
+    assert amdahl_limits(replace(workload(9.0, 0.0), updates=0, shortened_to=0)) is None
 
 
 def test_the_race_begins_with_what_relieves_the_bottleneck():
@@ -78,7 +98,7 @@ def findings(held):
     serial = {"mode": "serial", "workers": 1, "command": "prl train <i>", "speedup": {"value": 1.0}}
     other = {"mode": "async", "command": "prl train --async", "speed_over_advised": {"value": 2.0}}
     return {
-        **dict.fromkeys(("budget_too_small", "other_machine", "not_run")),
+        **dict.fromkeys(("budget_too_small", "not_run")),
         "workload": asdict(workload(1.0, 1.0)),
         "bottleneck": "learning",
         "advised": serial,
@@ -100,9 +120,10 @@ def test_the_users_text_stays_text_on_the_page():
     assert "&lt;b&gt;" in html and "<b>" not in html and "<i>" not in html
 
 
-def test_the_errors_that_predictions_are_shown_with_are_those_of_the_kept_samples():
-    samples = read_json(ROOT / "tests/support/advice_predictions.json")
-    assert published_errors() == errors_by_kind(samples["workloads"]) != {}
+def test_a_file_name_that_is_no_utf_8_does_not_stop_the_page():
+    found = findings(held=5)
+    found["workload"]["title"] = found["advised"]["command"] = "prl caf\udce9.py"
+    assert page.page(found).encode().count(b"caf?.py") >= 2
 
 
 def test_learner_threads_do_not_lead_the_race_where_learning_takes_no_time():

@@ -10,6 +10,7 @@ from prl import scaling_rule
 from prl.advice import answer, checks, findings
 from prl.advice.batches import Space
 from prl.advice.problem import Problem
+from prl.advice.question import Question
 from prl.advice.workload import Workload
 from prl.errors import Error
 from prl.options import typed
@@ -57,7 +58,7 @@ def advise(monkeypatch):
         monkeypatch.setattr(Problem, "launch", launch)
         monkeypatch.setattr(findings.workloads, "measure_or_shorten", lambda *_: work)
         monkeypatch.setattr(checks, "other_load", lambda: 0.0)
-        found = findings.advise(findings.Question(Problem(Path("prl"), ()), seconds, target))
+        found = findings.advise(Question(Problem(Path("prl"), ()), seconds, target))
         return json.loads(json.dumps(found, allow_nan=False))
 
     return advise

@@ -1,8 +1,8 @@
 """How good `prl advise` is, beside the rule of thumb and exhaustive sweeps.
 
-    python -m benchmarks.advice_quality [--part modes|targets|sb3|predictions] [--only N ...] [--python VENV]
+    python -m tests.quality.advice_quality [--part modes|targets|sb3] [--only N ...] [--python VENV]
 
-The part `modes` is here, and the others state their criteria in benchmarks/advice/. The advice gets a fifth of the time
+The part `modes` is here, and the others state their criteria in advice/. The advice gets a fifth of the time
 of a sweep, which launches every mode that learns what the serial run does three times. The best of so many noisy
 figures is too high. It is therefore launched 15 more times, in turns with the advice and the rule, and the median
 ratios count.
@@ -16,22 +16,22 @@ import time
 from pathlib import Path
 from typing import Any
 
-from benchmarks.advice import predictions, sb3, targets
-from benchmarks.advice.rule_of_thumb import rule_of_thumb
 from benchmarks.ending import end_with
 from prl.advice import workload as workloads
 from prl.advice.candidates import Candidate, candidates
-from prl.advice.findings import Question, advise
-from prl.advice.model import ERRORS
+from prl.advice.findings import advise
 from prl.advice.problem import Budget, Problem
+from prl.advice.question import Question
 from prl.advice.race import Race, by_promise, length_of_launch
 from prl.errors import Error
 from prl.launcher import BenchmarkError
 from prl.measuring.estimates import typical
 from prl.study.machine.build import BuildError, describe_build
 from prl.study.running.freshness import write_json
+from tests.quality.advice import sb3, targets
+from tests.quality.advice.rule_of_thumb import rule_of_thumb
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 # None of these was used to build the model or the race. All have 8 environments.
 WORKLOADS = (
     "--env Pendulum-v1 --preset zoo --steps-per-round 1024",
@@ -57,7 +57,7 @@ WORKLOADS = (
 )
 _NEAR = 0.9
 _PAIRS = 15
-_PARTS = {"targets": targets, "sb3": sb3, "predictions": predictions}
+_PARTS = {"targets": targets, "sb3": sb3}
 
 
 def judge(problem: Problem) -> dict[str, Any]:
@@ -111,25 +111,20 @@ def _run_part(options: argparse.Namespace) -> int:
         print(f"{index:2} {row['figure']:.2f} {row['workload']}", flush=True)
         _write(options, f"advice quality: {options.part}", rows)
     print(part.summary(rows))
-    if options.publish:
-        write_json(ERRORS, predictions.errors_by_kind(rows))
     return 0
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="benchmarks.advice_quality", description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(prog="tests.quality.advice_quality", description=__doc__.splitlines()[0])
     parser.add_argument("--part", choices=["modes", *_PARTS], default="modes")
     parser.add_argument("--only", type=int, nargs="+", metavar="N", help="workloads, from 0")
     parser.add_argument("--python", default=sys.executable, help="a Python with sb3 and advice/requirements.txt")
-    parser.add_argument("--publish", action="store_true", help="make these the prediction_errors of prl advise --json")
     parser.add_argument("--build", type=Path, default=ROOT / "build")
     parser.add_argument("--output", type=Path, help="[results/bench/advice.json, or advice-PART.json]")
     options, rows = parser.parse_args(), []
     count = len(_PARTS[options.part].WORKLOADS if options.part in _PARTS else WORKLOADS)
     if not all(0 <= index < count for index in options.only or ()):
         parser.error(f"--only takes numbers from 0 to {count - 1}")
-    if options.publish and (options.part != "predictions" or options.only):
-        parser.error("--publish needs all of --part predictions")
     name = f"advice-{options.part}.json" if options.part in _PARTS else "advice.json"
     options.output = options.output or ROOT / "results" / "bench" / name
     options.output.parent.mkdir(parents=True, exist_ok=True)

@@ -19,7 +19,6 @@ from benchmarks.regress.__main__ import keep_mpi_local, parse_arguments, request
 from benchmarks.regress.building import FOLDER, STEADY_LOOPS, BuildSetting, Side, build_side
 from benchmarks.regress.check import compare_built, describe
 from benchmarks.regress.counts import cost_findings
-from benchmarks.regress.planted import LEARNING_FAULT, PLANTS, change_core, change_docs, plant_all, switched_on
 from benchmarks.regress.quick_set import GATED_PROGRAMS, TIMED_ROWS
 from benchmarks.regress.record import Check, read_record, write_record
 from benchmarks.regress.report import headline
@@ -28,6 +27,7 @@ from benchmarks.regress.selection import Selection, rows_of, select_rows
 from benchmarks.regress.untimed import add_instructions, add_learning
 from benchmarks.regress.verdicts import FAILED, SLOWER, UNDECIDED
 from prl.launcher import BenchmarkError
+from tests.quality.planted import LEARNING_FAULT, PLANTS, change_core, change_docs, plant_all, switched_on
 
 PARTS = {
     "threads": "threaded collector",

@@ -1,9 +1,9 @@
 """How often the check is right: red where a kernel was made slower, green where nothing was.
 
-    python -m benchmarks.regress.power goals [--commit COMMIT] [--build-only] [--only TRIAL ...]
-    python -m benchmarks.regress.power runs --kernel gae --percent 10 15 25 --runs 10
-    python -m benchmarks.regress.power runs --kernel none --runs 3
-    python -m benchmarks.regress.power samples FILE [FILE ...]
+    python -m tests.quality.power goals [--commit COMMIT] [--build-only] [--only TRIAL ...]
+    python -m tests.quality.power runs --kernel gae --percent 10 15 25 --runs 10
+    python -m tests.quality.power runs --kernel none --runs 3
+    python -m tests.quality.power samples FILE [FILE ...]
 
 `goals` measures which planted faults the check finds, and resumes where it was stopped (goals.py).
 `runs` builds HEAD, and again with the slowdown planted, and makes whole checks of the kernel's program, corrected for
@@ -21,21 +21,22 @@ from pathlib import Path
 import numpy as np
 
 from benchmarks.ending import end_with
-from benchmarks.programs import BenchmarkError, find_benchmarks
 from benchmarks.regress.batches import LOOKS, Batches, MeasureSetting, run_batches
 from benchmarks.regress.building import FOLDER, BuildSetting, Side, build_side
 from benchmarks.regress.decision import LEAST_ROUNDS, compare
-from benchmarks.regress.goals import TRIALS, measure_goals
 from benchmarks.regress.interleaving import Sides
-from prl.machine_load import Load, LoadWatch
-from benchmarks.regress.planted import PLANTS, plant_slowdown
 from benchmarks.regress.quick_set import QUICK_SET
 from benchmarks.regress.record import Check, read_record, write_record
 from benchmarks.regress.revisions import ROOT, check_out, commit_of, git
 from benchmarks.regress.selection import chosen, paired
 from benchmarks.regress.verdicts import FAILED
-from benchmarks.table import short_name
+from prl.bench.programs import find_benchmarks
+from prl.bench.results import short_name
+from prl.launcher import BenchmarkError
+from prl.machine_load import Load, LoadWatch
 from prl.own_files import check_own
+from tests.quality.goals import TRIALS, measure_goals
+from tests.quality.planted import PLANTS, plant_slowdown
 
 THRESHOLD = 0.1
 LEVELS = (10, 15, 25)
@@ -43,7 +44,7 @@ _SEED = 7
 
 
 def parse_arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="benchmarks.regress.power", description=(__doc__ or "").splitlines()[0])
+    parser = argparse.ArgumentParser(prog="tests.quality.power", description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--output", type=Path, default=ROOT / "results" / "regress" / "power", metavar="DIR")
     parts = parser.add_subparsers(dest="part", required=True)
     goals = parts.add_parser("goals", help="one trial of each planted fault, and whole checks of harmless changes")

@@ -7,9 +7,8 @@ import shutil
 import textwrap
 
 from prl.advice import learning_answer
-from prl.advice.phrases import Section as Section
-from prl.advice.phrases import duration as duration
-from prl.advice.phrases import ratio_text as ratio_text
+from prl.advice.phrases import Section, duration, ratio_text
+from prl.advice.workload import steps_block
 from prl.losses import CAUSE_NAMES, LOSS_NAMES
 from prl.measuring.decisions import PRECISION
 from prl.measuring.ranking import ahead_sentence, provisional_sentences
@@ -110,7 +109,6 @@ def _rival(row: Record, best: Record) -> str:
 
 
 def _caution(found: Record) -> str:
-    # The findings' prediction_errors may be those of an earlier model, so the answer does not quote them.
     return _UNTESTED_MODEL if _has_module(found) else "A prediction can be far off, so time it before you rely on it."
 
 
@@ -169,20 +167,22 @@ def _doubts(found: Record) -> list[Section]:
     return made
 
 
-def _prediction(found: Record) -> Section:
-    machine, best, error = found["other_machine"]["machine"], found["other_machine"]["best"], found["model_error"]
-    where = f"{machine['cores']} cores"
-    if machine["hosts"] > 1:
-        where = f"{machine['hosts']} hosts of {where} at {machine['bytes_per_second'] * 8e-9:g} Gb/s"
-    lines = [best["command"], "No mode was timed here, so the model's error is unknown."]
-    if error:
-        lines[1] = f"The model's median error here was {error['median']:.0%}, and its largest {error['largest']:.0%}."
-    lines.append(_caution(found))
-    if machine["cores"] * machine["hosts"] > found["workload"]["environments"]:
-        lines.append(
-            f"Each worker needs an environment, and you have {found['workload']['environments']}: raise --envs."
-        )
-    return f"Prediction for {where}: {best['mode']}, {best['speedup']:.1f} times serial.", lines
+def _amdahl(found: Record) -> Section:
+    work, amdahl = found["workload"], found["amdahl"]
+    lines = []
+    for row in amdahl["limits"]:
+        workers = "1 worker" if row["rollout_workers"] == 1 else f"{row['rollout_workers']} workers"
+        lines.append(f"{row['cores']} cores, {workers}: at most {row['limit']:.2f} times serial")
+    lines.append(
+        f"It assumes that synchronous workers divide collection, {amdahl['collection_share']:.0%} of a round, "
+        "evenly and at no cost, each on a core as fast as these."
+    )
+    lines.append("Learning stays on one core, so all-reduce, learner threads and pipelining can exceed this limit.")
+    if steps_block(work["profile"]):
+        lines.append("Your steps block, so more workers than cores can exceed it too.")
+    if any(row["rollout_workers"] < row["cores"] for row in amdahl["limits"]):
+        lines.append(f"Each worker needs an environment, and you have {work['environments']}.")
+    return "The limit of rollout workers by Amdahl's law, which is no prediction:", lines
 
 
 def _setup(row: Record) -> list[str]:
@@ -230,10 +230,19 @@ def heading(found: Record) -> str:
     )
 
 
+def _with_usual_names(made: list[Section]) -> list[Section]:
+    return [(with_usual_names(sentence), list(map(with_usual_names, lines))) for sentence, lines in made]
+
+
+def opening(found: Record) -> list[Section]:
+    """The answer up to its recommendation."""
+    return _with_usual_names([*_doubts(found), _bottleneck(found), _advice(found)])
+
+
 def sections(found: Record) -> list[Section]:
     if found.get("kind") == "trainer advice":
         return [*_doubts(found), *_for_trainer(found)]
-    made = [*_doubts(found), _bottleneck(found), _advice(found)]
+    made = []
     if offer := found.get("shared_processes"):
         made.append(_shared_processes(offer))
     if found["budget_too_small"]:
@@ -250,24 +259,27 @@ def sections(found: Record) -> list[Section]:
         made.append((title, lines))
     if found.get("search"):
         made.append(learning_answer.soonest(found))
-    if found["other_machine"]:
-        made.append(_prediction(found))
+    if found.get("amdahl"):
+        made.append(_amdahl(found))
     if found["not_run"]:
         made.append(("These modes failed:", [f"{mode}: {why}" for mode, why in list(found["not_run"].items())[:3]]))
-    return [(with_usual_names(sentence), list(map(with_usual_names, lines))) for sentence, lines in made]
+    return opening(found) + _with_usual_names(made)
 
 
-def _wrapped(line: str, indent: str) -> str:
-    """Wraps a line to the terminal's width. Code is left unwrapped so that it can be pasted."""
+def _wrapped(line: str, indent: str, width: int) -> str:
+    """Code is left unwrapped so that it can be pasted."""
     if is_code(line):
         return f"\n{line}" if "\n" in line else indent + line
-    width = shutil.get_terminal_size((120, 24)).columns
     return textwrap.fill(line, width, initial_indent=indent, subsequent_indent=indent * 2, break_on_hyphens=False)
 
 
-def text_of(title: str, parts: list[Section]) -> str:
-    paragraphs = ([_wrapped(sentence, ""), *(_wrapped(line, "  ") for line in lines)] for sentence, lines in parts)
-    return "\n\n".join([title, *map("\n".join, paragraphs)])
+def text_of(title: str, parts: list[Section], width: int | None = None) -> str:
+    """The sections, wrapped to `width` or else to the terminal."""
+    width = width or shutil.get_terminal_size((120, 24)).columns
+    paragraphs = [title]
+    for sentence, lines in parts:
+        paragraphs.append("\n".join([_wrapped(sentence, "", width), *(_wrapped(line, "  ", width) for line in lines)]))
+    return "\n\n".join(paragraphs)
 
 
 def text(found: Record) -> str:

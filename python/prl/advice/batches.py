@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from prl import scaling_rule
 from prl.advice.candidates import Batches, Candidate, candidates, with_lag_correction
-from prl.advice.model import Machine, has_idle_learners, speedup
+from prl.advice.model import has_idle_learners, speedup
 from prl.advice.workload import Workload
 from prl.measuring.race import handicap_of_workers
 from prl.modes import PIPELINED
@@ -120,14 +120,14 @@ class Space:
     def gain(self, one: Candidate) -> float:
         """The predicted speedup over the serial run. As in the race, each doubling of the workers must gain 2 %."""
         work = self.workload(one.batches or self.own)
-        return speedup(work, one, Machine(work.cores)) / handicap_of_workers(one.workers)
+        return speedup(work, one) / handicap_of_workers(one.workers)
 
     def modes(self, batches: Batches) -> list[Candidate]:
         """The candidate modes for these batches, the most promising first."""
         work = self.workload(batches)
         counts = [count for count in self._counts if count <= batches.environments]
         made = candidates(work, work.cores, counts, "--shards" in self._fixed)
-        made = [one for one in made if not has_idle_learners(work, one, Machine(work.cores))]
+        made = [one for one in made if not has_idle_learners(work, one)]
         made = with_lag_correction(made, work, self._fixed)
         return sorted((replace(one, batches=batches if batches.options else None) for one in made), key=self.gain)[::-1]
 

@@ -89,7 +89,7 @@ def worker_limit(workload: Workload, cores: int) -> int:
         return _MOST_WORKERS
     wanted = _MOST_WORKERS if workload.blocks else max(2, cores)
     memory = workload.profile["machine"].get("memory_bytes")
-    if not memory or cores != workload.cores:
+    if not memory:
         return wanted
     return max(2, min(wanted, int(_MEMORY_SHARE * memory / INTERPRETER_BYTES)))
 

@@ -9,11 +9,11 @@ from dataclasses import asdict
 
 from prl.advice import checks, sharing, soonest
 from prl.advice import workload as workloads
+from prl.advice.amdahl import amdahl_limits
 from prl.advice.candidates import SERIAL, Candidate, candidates, with_lag_correction
-from prl.advice.model import Machine, has_idle_learners, published_errors, speedup
+from prl.advice.model import has_idle_learners, speedup
 from prl.advice.problem import Budget, OutOfTime
-from prl.advice.question import Question as Question
-from prl.advice.question import estimate, named
+from prl.advice.question import Question, estimate, named
 from prl.advice.race import Race, confirming_seconds, race_exact
 from prl.advice.workload import Workload
 from prl.errors import Error
@@ -55,20 +55,17 @@ def _losses(race: Race, mode: Candidate) -> Record | None:
     }
 
 
-def _scaling(question: Question, workload: Workload, machine: Machine, failed: Container[Candidate] = ()) -> Record:
+def _scaling(question: Question, workload: Workload, failed: Container[Candidate]) -> Record:
     """The best exact mode that the model finds for each worker count."""
     best: dict[int, tuple[float, Candidate]] = {}
-    counts = question.workers
-    if workload.has_module and machine.hosts > 1 and not counts:
-        counts = sorted({mode.workers for mode in candidates(workload, machine.cores * machine.hosts)} - {1})
-    for one in candidates(workload, machine.cores, counts, "--shards" in question.problem.names()):
-        if has_idle_learners(workload, one, machine):
+    for one in candidates(workload, workload.cores, question.workers, "--shards" in question.problem.names()):
+        if has_idle_learners(workload, one):
             continue
-        gain = speedup(workload, one, machine)
+        gain = speedup(workload, one)
         if one.exact and one not in failed and gain > best.get(one.workers, (0.0, one))[0]:
             best[one.workers] = gain, one
     curve = [{**named(question, one), "speedup": gain} for _, (gain, one) in sorted(best.items())]
-    return {"machine": asdict(machine), "curve": curve, "best": max(curve, key=lambda point: point["speedup"])}
+    return {"curve": curve, "best": max(curve, key=lambda point: point["speedup"])}
 
 
 def _measured(question: Question, workload: Workload, race: Race) -> list[Record]:
@@ -79,7 +76,7 @@ def _measured(question: Question, workload: Workload, race: Race) -> list[Record
             "speedup": estimate(race.ratio(one, SERIAL)),
             "speed_over_leader": estimate(race.ratio(one, race.leader())),
             "impossible": checks.is_impossible(workload, one, race.ratio(one, SERIAL).value),
-            "predicted_speedup": speedup(workload, one, Machine(workload.cores)),
+            "predicted_speedup": speedup(workload, one),
             "shards": race.configurations[one]["shards"],
             "losses": _losses(race, one),
             "tied": one in race.standings().tied,
@@ -155,21 +152,14 @@ def advise(question: Question) -> Record:
         "model_error": {"median": statistics.median(errors), "largest": max(errors), "modes": len(errors)}
         if errors
         else None,
-        "this_machine": _scaling(question, workload, Machine(workload.cores), race.failures),
-        "other_machine": None,
+        "this_machine": _scaling(question, workload, race.failures),
+        "amdahl": amdahl_limits(workload),
         "advised_to_target": None,
         "changing_learning": [],
         "more_environments": [],
         "search": None,
         "start": None,  # the starting point, where the budget has no room for a search
-        # The published errors are those of prl's own networks.
-        "prediction_errors": {} if workload.has_module else published_errors(),
     }
-    if question.cores or question.hosts or question.bytes_per_second:
-        link = question.bytes_per_second or Machine.bytes_per_second
-        found["other_machine"] = _scaling(
-            question, workload, Machine(question.cores or workload.cores, question.hosts or 1, link)
-        )
     found |= changing_learning
     if steps := found.get("steps_to_target"):
         for row in measured:

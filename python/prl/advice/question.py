@@ -20,9 +20,6 @@ class Question:
     seconds: float
     target: float | None = None
     workers: Sequence[int] = ()
-    cores: int | None = None  # these three describe another machine
-    hosts: int | None = None
-    bytes_per_second: float | None = None
 
 
 def finite(value: float) -> float | None:

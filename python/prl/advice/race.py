@@ -9,7 +9,7 @@ from functools import partial
 from itertools import accumulate, zip_longest
 
 from prl.advice.candidates import SERIAL, Candidate
-from prl.advice.model import Machine, has_idle_learners, round_seconds, speedup
+from prl.advice.model import has_idle_learners, round_seconds, speedup
 from prl.advice.problem import Budget, Problem
 from prl.advice.workload import SERIAL_SHARE, Workload, launch_seconds
 from prl.errors import Error
@@ -158,12 +158,12 @@ class Race:
 
 
 def by_promise(workload: Workload, modes: Sequence[Candidate]) -> list[Candidate]:
-    return sorted(modes, key=lambda one: -speedup(workload, one, Machine(workload.cores)))
+    return sorted(modes, key=lambda one: -speedup(workload, one))
 
 
 def length_of_launch(workload: Workload, best: Candidate, budget: Budget) -> str:
     """The options that make a launch long enough to time the fastest mode, but not too long for the serial run."""
-    rounds = launch_seconds(budget) / workload.seconds * min(3.0, speedup(workload, best, Machine(workload.cores)))
+    rounds = launch_seconds(budget) / workload.seconds * min(3.0, speedup(workload, best))
     return f"{workload.steady} --rounds {min(4000, max(1, round(rounds)))}"
 
 
@@ -176,9 +176,9 @@ def _first_of_each(modes: Sequence[Candidate], key: Callable[[Candidate], object
 
 def contenders(workload: Workload, modes: Sequence[Candidate]) -> list[Candidate]:
     """The modes in racing order. The model can misjudge the learner, workers or place, so the first differ in each."""
-    ranked, machine = by_promise(workload, [one for one in modes if one != SERIAL]), Machine(workload.cores)
-    useful = [one for one in ranked if not has_idle_learners(workload, one, machine)]
-    near = [one for one in useful if speedup(workload, one, machine) > 0.6 * speedup(workload, useful[0], machine)]
+    ranked = by_promise(workload, [one for one in modes if one != SERIAL])
+    useful = [one for one in ranked if not has_idle_learners(workload, one)]
+    near = [one for one in useful if speedup(workload, one) > 0.6 * speedup(workload, useful[0])]
     kinds = _first_of_each(near, lambda one: (one.form, one.learners, one.by_network))
     counts = _first_of_each(near, lambda one: one.workers)[1:]
     elsewhere = [one for one in near if one.place not in ("serial", near[0].place)]
@@ -199,7 +199,7 @@ def survivors(race: Race, running: Sequence[Candidate], passes: int) -> list[Can
 def _least_launch_seconds(workload: Workload, one: Candidate, counted: float = 0.0) -> float:
     """The predicted seconds of a launch: its workers' start-up on shared cores, and at least one counted round."""
     start_up = workload.start_up_seconds * max(1, one.workers / workload.cores)
-    return start_up + max(counted, round_seconds(workload, one, Machine(workload.cores)))
+    return start_up + max(counted, round_seconds(workload, one))
 
 
 def confirming_seconds(workload: Workload, modes: Sequence[Candidate], share: float) -> float:
@@ -208,7 +208,7 @@ def confirming_seconds(workload: Workload, modes: Sequence[Candidate], share: fl
     launches = [_least_launch_seconds(workload, one, 1.0) for one in raced]
     if workload.shortened_to is not None:
         # A shortened workload's start-up time does not include the warm-up round.
-        warm_ups = (round_seconds(workload, one, Machine(workload.cores)) for one in raced)
+        warm_ups = (round_seconds(workload, one) for one in raced)
         launches = [seconds + warm_up for seconds, warm_up in zip(launches, warm_ups, strict=True)]
     return 1.25 * max((launches[0] + FEWEST_LAUNCHES * sum(launches)) / share, 2 * workload.seconds / SERIAL_SHARE)
 

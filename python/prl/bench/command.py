@@ -1,4 +1,4 @@
-"""`prl bench FILTER`, which runs run_all.py on the benchmark programs of a checkout's build or of a wheel."""
+"""`prl bench FILTER`, which runs the benchmark programs of a checkout's build or of a wheel."""
 
 from __future__ import annotations
 
@@ -6,11 +6,13 @@ import subprocess
 from functools import partial
 from pathlib import Path
 
-from benchmarks import run_all
-from benchmarks.ending import end_with
-from benchmarks.limits.document import machine_of
-from benchmarks.needed_programs import rows_built_by
-from benchmarks.programs import Benchmark, find_benchmarks
+from prl.bench.filters import select
+from prl.bench.limits.document import machine_of
+from prl.bench.needed_programs import rows_built_by
+from prl.bench.options import measuring_parser
+from prl.bench.programs import Benchmark, find_benchmarks
+from prl.bench.running import run_selection
+from prl.errors import Error
 from prl.executable import program
 from prl.launcher import BenchmarkError
 from prl.suite import SUITE
@@ -36,20 +38,20 @@ def _installed_rows(folder: Path, pattern: str) -> list[Benchmark]:
         of_level = folder.parent / f"lib/{level}/{row.program.name}"
         rows.append(Benchmark(of_level, row.name) if of_level.is_file() else row)
     try:
-        run_all.select(rows, pattern)
+        select(rows, pattern)
     except BenchmarkError as error:
         others = "This installation has the whole rounds and the codecs. For the others, run `make bench` in a clone."
         raise BenchmarkError(f"{error}\n{others}") from error
     return rows
 
 
-def main() -> int:
-    parser = run_all.measuring_parser("prl bench", Path("results/bench"))
+def _run(words: list[str]) -> int:
+    parser = measuring_parser("prl bench", Path("results/bench"))
     parser.description = f"{parser.description} In a checkout, it first builds the programs that the filter needs."
     parser.add_argument("pattern", nargs="?", metavar="FILTER", help=f"the same as --filter, as in {_EXAMPLE}")
     build = program().parent
     parser.set_defaults(filter=None, build=build)
-    arguments = parser.parse_args()
+    arguments = parser.parse_args(words)
     if arguments.pattern and arguments.filter:
         raise BenchmarkError("give one filter, in which | separates the alternatives")
     if not (arguments.pattern or arguments.filter or arguments.list):
@@ -59,8 +61,11 @@ def main() -> int:
         rows = rows_built_by(partial(_build, build), arguments.filter, build / "benchmarks")
     else:
         rows = _installed_rows(build, arguments.filter)
-    return run_all.run_selection(rows, arguments)
+    return run_selection(rows, arguments)
 
 
-if __name__ == "__main__":
-    end_with("prl", main, (BenchmarkError,), "what was finished is written")
+def main(words: list[str]) -> int:
+    try:
+        return _run(words)
+    except BenchmarkError as error:
+        raise Error(str(error)) from error

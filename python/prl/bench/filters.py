@@ -6,9 +6,10 @@ import re
 from collections.abc import Iterable, Sequence
 from difflib import SequenceMatcher
 
-from benchmarks.parts import rows as parts
-from benchmarks.programs import Benchmark
-from benchmarks.table import short_name
+from prl.bench.parts import rows as parts
+from prl.bench.programs import Benchmark
+from prl.bench.results import short_name
+from prl.launcher import BenchmarkError
 from prl.modes import flags_and_benchmarks
 
 _SUGGESTIONS = 8
@@ -89,7 +90,10 @@ def _search(rows: Sequence[Benchmark], pattern: str, with_clock: bool) -> list[B
 
 
 def matching(rows: Sequence[Benchmark], pattern: str) -> list[Benchmark]:
-    """The rows that the filter selects. `all` selects everything and a leading minus excludes. Raises re.error."""
+    """The rows that the filter selects. `all` selects everything, and a leading minus excludes.
+
+    Raises BenchmarkError if the filter is no regular expression.
+    """
     if pattern == "all":
         return list(rows)
     if pattern.startswith("-"):
@@ -101,12 +105,15 @@ def matching(rows: Sequence[Benchmark], pattern: str) -> list[Benchmark]:
     if pattern in PICTURES:
         shown = names_in_picture([short_name(row.name) for row in rows], pattern)
         return [row for row in rows if short_name(row.name) in shown]
-    pattern = re.sub(r"(?i)impala|a3c|ape-?x", lambda method: method[0].lower().replace("-", ""), pattern)
-    pattern = _in_benchmark_words(pattern)
+    spelled = re.sub(r"(?i)impala|a3c|ape-?x", lambda method: method[0].lower().replace("-", ""), pattern)
+    spelled = _in_benchmark_words(spelled)
     # MPI rows have /iterations:N in their names only under mpirun.
-    without_iterations = re.sub(r"(?<=\w)/iterations:\d+", "", pattern)
-    found = _search(rows, without_iterations, with_clock="_time" in pattern)
-    return found or _search(rows, pattern, with_clock=True)
+    without_iterations = re.sub(r"(?<=\w)/iterations:\d+", "", spelled)
+    try:
+        found = _search(rows, without_iterations, with_clock="_time" in spelled)
+        return found or _search(rows, spelled, with_clock=True)
+    except re.error as error:
+        raise BenchmarkError(f"--filter '{pattern}' is no regular expression: {error}") from error
 
 
 def _words(text: str) -> list[str]:
@@ -124,3 +131,12 @@ def nearest_names(rows: Sequence[Benchmark], pattern: str) -> list[str]:
             scores[name] += max(likeness[word] for word in words)
     best = sorted(scores, key=lambda name: (-scores[name], len(name)))[:_SUGGESTIONS]
     return [name for name in scores if name in best]
+
+
+def select(rows: Sequence[Benchmark], pattern: str) -> list[Benchmark]:
+    """As `matching`, but raises BenchmarkError, which suggests the nearest names, where nothing matches."""
+    chosen = matching(rows, pattern)
+    if not chosen:
+        names = "\n  ".join(nearest_names(rows, pattern))
+        raise BenchmarkError(f"--filter '{pattern}' matches none of the benchmarks. The nearest names are:\n  {names}")
+    return chosen

@@ -11,14 +11,15 @@ from typing import Any
 import numpy as np
 from matplotlib import pyplot as plt
 from matplotlib.axes import Axes
+from matplotlib.figure import Figure as Drawing
 from matplotlib.patches import Rectangle
 
-from benchmarks.filters import LARGE_SIZES, PICTURES, names_in_picture
-from benchmarks.speedup import summarise
-from benchmarks.table import short_name, was_not_run
+from prl.bench.filters import LARGE_SIZES, PICTURES, names_in_picture
+from prl.bench.results import short_name, was_not_run
+from prl.bench.speedup import summarise
 from prl.measuring.decisions import Side, compared
 from prl.modes import FIVE_MODES
-from prl.report.figures.drawing import GREY, style, svg_bytes
+from prl.report.figures.drawing import GREY
 from prl.statistics import Estimate
 
 Matrix = dict[str, dict[str, float]]  # by algorithm and mode; NaN where the machine could not run it
@@ -105,12 +106,6 @@ def speedups(results: Sequence[Mapping[str, Any]], picture: str = "", cores: flo
     return matrix
 
 
-def origin_of(document: Mapping[str, Any]) -> str:
-    """Where the rows of Google Benchmark's document were measured."""
-    context = document["context"]
-    return f"Measured on {context['usable_cores']} cores at commit {context['commit']}."
-
-
 def _variant(mode: str) -> str:
     return mode.partition(", ")[2]
 
@@ -195,17 +190,16 @@ def _panels(matrix: Matrix) -> list[Matrix]:
     return [panel for panel in (common, others, tabular) if panel]
 
 
-def matrix_figure(matrix: Matrix, origin: str = "") -> bytes:
+def matrix_figure(matrix: Matrix, origin: str = "") -> Drawing:
     """The picture of the variants, with a column for each mode of the matrix."""
     panels = _panels(matrix)
     heights = [len(panel) for panel in panels]
-    with style("speedups"):
-        figure = plt.figure(figsize=(12, 0.4 + 0.75 * len(panels) + 0.24 * sum(heights)), layout="constrained")
-        grid = figure.subplots(len(panels), height_ratios=heights, squeeze=False, gridspec_kw={"hspace": 0.06})
-        for axes, panel in zip(grid.flat, panels, strict=True):
-            _variants_panel(axes, panel)
-        figure.supxlabel(_KEY + origin, fontsize=9)
-        return svg_bytes(figure)
+    figure = plt.figure(figsize=(12, 0.4 + 0.75 * len(panels) + 0.24 * sum(heights)), layout="constrained")
+    grid = figure.subplots(len(panels), height_ratios=heights, squeeze=False, gridspec_kw={"hspace": 0.06})
+    for axes, panel in zip(grid.flat, panels, strict=True):
+        _variants_panel(axes, panel)
+    figure.supxlabel(_KEY + origin, fontsize=9)
+    return figure
 
 
 def _explain_missing_cells(axes: Axes, panel: Matrix, places: Sequence[str]) -> None:
@@ -261,27 +255,26 @@ def _bands(matrix: Matrix) -> list[tuple[dict[str, str], dict[str, Matrix]]]:
     return [(columns, panels) for columns, panels in bands if panels]
 
 
-def five_modes_figure(matrix: Matrix, origin: str = "") -> bytes:
+def five_modes_figure(matrix: Matrix, origin: str = "") -> Drawing:
     """The picture of the five modes and auto: with a worker for each core, with two, and at a GPU's sizes."""
     bands = _bands(matrix)
     heights = [max(map(len, panels.values())) for _, panels in bands]
-    with style("speedups"):
-        figure = plt.figure(figsize=(12, 0.7 + 0.8 * len(bands) + 0.42 * sum(heights)), layout="constrained")
-        width = max(len(panels) for _, panels in bands)
-        grid = figure.add_gridspec(len(bands), width, height_ratios=heights, hspace=0.05)
-        for line, (columns, panels) in enumerate(bands):
-            for side, title in enumerate(sorted(panels)):
-                axes = figure.add_subplot(grid[line, side])
-                panel = _without_empty_columns(panels[title])
-                modes = [mode for mode in columns if any(mode in cells for cells in panel.values())]
-                _panel(axes, panel, modes, with_intervals=True)
-                axes.set_xticklabels([columns[mode] for mode in modes])
-                _explain_missing_cells(axes, panel, modes)
-                axes.set_title(title)
-                axes.set_ylim(heights[line] - 0.5, -0.5)
-                axes.set_xlim(-0.5, max(len(modes), _FEWEST_COLUMNS) - 0.5)
-        caption = _KEY + origin
-        if any("synthetic" in title for _, panels in bands for title in panels):
-            caption += "\n" + _SYNTHETIC
-        figure.supxlabel(caption, fontsize=9)
-        return svg_bytes(figure)
+    figure = plt.figure(figsize=(12, 0.7 + 0.8 * len(bands) + 0.42 * sum(heights)), layout="constrained")
+    width = max(len(panels) for _, panels in bands)
+    grid = figure.add_gridspec(len(bands), width, height_ratios=heights, hspace=0.05)
+    for line, (columns, panels) in enumerate(bands):
+        for side, title in enumerate(sorted(panels)):
+            axes = figure.add_subplot(grid[line, side])
+            panel = _without_empty_columns(panels[title])
+            modes = [mode for mode in columns if any(mode in cells for cells in panel.values())]
+            _panel(axes, panel, modes, with_intervals=True)
+            axes.set_xticklabels([columns[mode] for mode in modes])
+            _explain_missing_cells(axes, panel, modes)
+            axes.set_title(title)
+            axes.set_ylim(heights[line] - 0.5, -0.5)
+            axes.set_xlim(-0.5, max(len(modes), _FEWEST_COLUMNS) - 0.5)
+    caption = _KEY + origin
+    if any("synthetic" in title for _, panels in bands for title in panels):
+        caption += "\n" + _SYNTHETIC
+    figure.supxlabel(caption, fontsize=9)
+    return figure

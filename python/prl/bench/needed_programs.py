@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 import re
-import subprocess
 from collections.abc import Callable
-from functools import partial
 from pathlib import Path
 
-from benchmarks.filters import matching
-from benchmarks.parts import rows as parts
-from benchmarks.programs import Benchmark, find_benchmarks, rows_of_programs
-from prl.launcher import BenchmarkError
+from prl.bench.filters import matching
+from prl.bench.parts import rows as parts
+from prl.bench.programs import Benchmark, find_benchmarks, rows_of_programs
 
 _ALL_PROGRAMS = "benchmark_programs"
 _LIBTORCH = "prl_torch_library"
@@ -49,7 +46,7 @@ PROGRAMS_WITH = {
 }
 _PROGRAMS_OF_PARTS = {
     *("agreement", "environment_stepping", "layer_products", "plain_rounds", "ppo_update", "simulator_stepping"),
-    *("thread_team", "training_round", "transport", "multiply_add", "bare_stepping"),
+    *("thread_team", "training_round", "transport", "multiply_add"),
 }
 
 
@@ -72,26 +69,12 @@ def programs_for(pattern: str) -> set[str]:
     return set.intersection(*candidates) if candidates else set()
 
 
-def _make(make: str, targets: set[str]) -> None:
-    if targets & _LINKED_WITH_LIBTORCH:
-        targets = targets | {_LIBTORCH}
-    if subprocess.run([make, "bench-programs", f"PROGRAMS={' '.join(sorted(targets))}"], check=False).returncode != 0:
-        raise OSError(0, "the benchmarks could not be built", make)
-
-
-def build_rows(pattern: str, folder: Path, make: str) -> list[Benchmark]:
-    """Builds the filter's programs in `folder`, and returns all their rows. Raises BenchmarkError and OSError."""
-    return rows_built_by(partial(_make, make), pattern, folder)
-
-
 def rows_built_by(build: Callable[[set[str]], None], pattern: str, folder: Path) -> list[Benchmark]:
-    """The same with any function that builds a set of targets."""
-    try:
-        matching([], pattern)
-    except re.error as error:
-        raise BenchmarkError(f"--filter '{pattern}' is no regular expression: {error}") from error
+    """Has `build` make the filter's programs in `folder`, and returns all their rows. Raises BenchmarkError."""
+    matching([], pattern)  # refuses a wrong filter before anything is built
     programs = programs_for(pattern)
-    build(programs or {_ALL_PROGRAMS})
+    targets = programs or {_ALL_PROGRAMS}
+    build(targets | {_LIBTORCH} if targets & _LINKED_WITH_LIBTORCH else targets)
     if not programs:
         return find_benchmarks(folder)
     rows = rows_of_programs([folder / name for name in sorted(programs) if (folder / name).exists()])

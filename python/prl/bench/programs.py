@@ -11,9 +11,8 @@ import tempfile
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
 
-from benchmarks.table import short_name, was_not_run
+from prl.bench.results import Document, has_failed, short_name
 from prl.launcher import OUTPUT, BenchmarkError, Child
 from prl.mpi_launcher import launcher_of
 
@@ -69,6 +68,20 @@ def launches(benchmarks: Sequence[Benchmark]) -> list[list[Benchmark]]:
     return together + [[b] for b in benchmarks if b.ranks > 0]
 
 
+def repeated(launch: Sequence[Benchmark], repetitions: int, min_time_seconds: float) -> list[str]:
+    """Google Benchmark's options for so many repetitions, each of at least this time.
+
+    Another virtual machine's work can take a third of a core for a tenth of a second. So repetitions are short and in
+    random order, and a disturbance spoils only one of each row. An MPI row that is alone in its launch has no order.
+    """
+    options = [f"--benchmark_min_time={min_time_seconds}"]
+    if repetitions > 1:
+        options.append(f"--benchmark_repetitions={repetitions}")
+        if not launch[0].ranks or len(launch) > 1:
+            options.append("--benchmark_enable_random_interleaving=true")
+    return options
+
+
 def mpirun(ranks: int, program: Path | None = None) -> list[str]:
     launcher = launcher_of(program)
     words = launcher.on_this_host(ranks)
@@ -89,7 +102,7 @@ def _why_ended(child: Child, status: int) -> str:
 
 def _document_of(
     name: str, command: Sequence[str], timeout_seconds: float, watch: Callable[[Child], None]
-) -> dict[str, Any]:
+) -> Document:
     """A program in which a row failed exits with 1, but its document still holds the other rows."""
     with tempfile.TemporaryDirectory() as folder:
         output = Path(folder, "out.json")
@@ -106,8 +119,7 @@ def _document_of(
             document = dict(json.loads(output.read_text(encoding="utf-8")))
         except (FileNotFoundError, ValueError) as error:
             raise BenchmarkError(f"{name}: {reason}") from error
-    has_failed_row = any(row.get("error_occurred") and not was_not_run(row) for row in document["benchmarks"])
-    if status != 0 and not has_failed_row:
+    if status != 0 and not any(map(has_failed, document["benchmarks"])):
         raise BenchmarkError(f"{name}: {reason}")
     return document
 
@@ -132,7 +144,7 @@ def run_launch(
     options: Sequence[str],
     timeout_seconds: float,
     watch: Callable[[Child], None] = lambda _: None,
-) -> dict[str, Any]:
+) -> Document:
     """Runs them, which are of one program, and returns Google Benchmark's document, failed rows included.
     `watch` is called once the program has started. Raises BenchmarkError."""
     first = benchmarks[0]

@@ -12,16 +12,12 @@ import tempfile
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Any
 
-from benchmarks.programs import Benchmark, launch_command
-from benchmarks.repetitions import is_measurement, repeated
-from benchmarks.speedup import SERIAL_RATE, rate_of, serial_name
-from benchmarks.table import short_name
+from prl.bench.programs import Benchmark, launch_command, repeated
+from prl.bench.results import Document, is_measurement, short_name
+from prl.bench.speedup import SERIAL_RATE, rate_of, serial_name
 from prl.launcher import OUTPUT
 from prl.measuring.turn_taking import REPETITIONS, Launch, TurnTaking
-
-Document = dict[str, Any]
 
 _WHOLE_ROUND = re.compile(r"/(round|end_to_end|step_cost)/")
 # The more rows share a serial launch, the further apart in time lie the two repetitions of a pair.

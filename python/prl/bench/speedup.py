@@ -6,11 +6,9 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from statistics import median
-from typing import Any
 
-from benchmarks.programs import Benchmark
-from benchmarks.repetitions import fastest, is_measurement
-from benchmarks.table import short_name
+from prl.bench.programs import Benchmark
+from prl.bench.results import Result, fastest, is_measurement, rate_units, short_name
 from prl.measuring.estimates import ERROR, FEWEST, speedup
 
 # A repetition that took turns with its serial row has the rate of the serial repetition under this key.
@@ -55,31 +53,27 @@ def with_serial_rows(chosen: Sequence[Benchmark], everything: Sequence[Benchmark
     return [row for row in everything if short_name(row.name) in wanted]
 
 
-def _rate_units(result: dict[str, Any]) -> list[str]:
-    return [key for key in result if key.endswith("/s")]
-
-
-def _use_wall_time(result: dict[str, Any]) -> None:
+def _use_wall_time(result: Result) -> None:
     """Converts a row's rates to wall time. Google Benchmark divides by CPU time unless the name says otherwise."""
     if re.search(r"/(real|manual)_time", result["name"]):
         return
-    for unit in _rate_units(result):
+    for unit in rate_units(result):
         result[unit] *= result.get("cpu_time", result["real_time"]) / result["real_time"]
 
 
-def rate_of(result: dict[str, Any]) -> float:
+def rate_of(result: Result) -> float:
     """The first rate of a repetition, or 0 if it has none."""
-    return next((float(result[unit]) for unit in _rate_units(result)), 0.0)
+    return next((float(result[unit]) for unit in rate_units(result)), 0.0)
 
 
-def wall_rate(result: dict[str, Any]) -> float:
+def wall_rate(result: Result) -> float:
     """The first rate of a repetition, by wall time."""
     converted = dict(result)
     _use_wall_time(converted)
     return rate_of(converted)
 
 
-def median_by_launch(repetitions: Sequence[dict[str, Any]], values: Iterable[float]) -> dict[int, float]:
+def median_by_launch(repetitions: Sequence[Result], values: Iterable[float]) -> dict[int, float]:
     """One value for each launch, since its repetitions share the launch's luck."""
     by_launch = defaultdict(list)
     for repetition, value in zip(repetitions, values, strict=False):
@@ -87,10 +81,10 @@ def median_by_launch(repetitions: Sequence[dict[str, Any]], values: Iterable[flo
     return {launch: median(own) for launch, own in by_launch.items()}
 
 
-def _add_speedup(result: dict[str, Any], own: Sequence[dict[str, Any]], serial: Sequence[dict[str, Any]]) -> None:
+def _add_speedup(result: Result, own: Sequence[Result], serial: Sequence[Result]) -> None:
     """`own` and `serial` are the repetitions of the row and of its serial row."""
     # Rates are compared, because an iteration of the serial tabular rows is shorter than one of the parallel rows.
-    units = [unit for unit in _rate_units(result) if serial[0].get(unit)]
+    units = [unit for unit in rate_units(result) if serial[0].get(unit)]
     if not units:
         return
     rates = [repetition[units[0]] for repetition in own]
@@ -113,7 +107,7 @@ def _add_speedup(result: dict[str, Any], own: Sequence[dict[str, Any]], serial: 
         result["efficiency"] = result["speedup"] / int(workers[1])
 
 
-def summarise(results: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
+def summarise(results: Sequence[Result]) -> list[Result]:
     """A copy of each row's fastest repetition, with `spread`, `speedup` and `efficiency` where they are known.
 
     The speedup is that of all pairs of repetitions, and `estimate` has its interval.

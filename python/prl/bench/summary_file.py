@@ -8,16 +8,15 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Any
 
-from benchmarks.repetitions import fastest
+from prl.bench.results import Document, fastest
 from prl.own_files import is_own
 from prl.study.running.freshness import write_json
 
 SUMMARY = "summary.json"
 
 
-def write_summary(folder: Path, documents: Sequence[dict[str, Any]]) -> bool:
+def write_summary(folder: Path, documents: Sequence[Document]) -> bool:
     """Takes each benchmark's fastest repetition, as the tables do. Returns False, and writes nothing, if none ran."""
     results = fastest(result for document in documents for result in document["benchmarks"])
     measured = [result for result in results if not result.get("error_occurred")]

@@ -1,112 +1,98 @@
-"""Google Benchmark's documents as tables: name, time, rate, speedup, share of the limit, largest loss."""
+"""The table of a program's benchmarks: time, speedup, rate, share of the limit and main overhead."""
 
 from __future__ import annotations
 
-import re
-import textwrap
 from collections.abc import Sequence
-from typing import Any
 
-from plots.render.formats import SECONDS, interval, number, percent, rate_text, time_text
-from prl.text_table import GAP, line_width, text_table
+from prl.bench.results import NOT_RUN, Result, has_failed, rate_units, short_name, wall_seconds, was_not_run
+from prl.report.numbers import Number, duration, number, percent
+from prl.report.tables import Cell, Row, Table, layout_of
 
-_NOT_RUN = "not run: "  # benchmarks/micro/support/harness.hpp
-_NEEDS_MPIRUN = "runs under mpirun"  # as released programs say it
-_LOSSES = ("serial", "uneven", "transfer", "synchronisation")
-_LEAST_LOSS = 0.005
-_LEAST_REMARK = len("oversubscribed")
-COLUMNS = 100
-_ADDED_BY_THE_LIBRARY = re.compile(r"(/iterations:\d+)?(/(manual|real|process)_time)*(?=(/threads:\d+)?$)")
-
-
-def short_name(name: str) -> str:
-    """Without what Google Benchmark adds to say how it measured."""
-    return _ADDED_BY_THE_LIBRARY.sub("", name)
-
-
-def was_not_run(result: dict[str, Any]) -> bool:
-    """Of a row that this machine cannot run, such as a GPU's. That is no failure."""
-    return str(result.get("error_message", "")).startswith((_NOT_RUN, _NEEDS_MPIRUN))
-
-
-def _share(result: dict[str, Any], key: str) -> str:
-    value = result.get(key)
-    return "" if value is None else percent(float(value))
-
-
-def row(result: dict[str, Any]) -> tuple[str, ...]:
-    """Name, time of an iteration, rates, share of the limit, share of the time spent on moving data, remark."""
-    name = short_name(str(result["name"]))
-    if was_not_run(result):
-        return name, "not run", "", "", "", str(result["error_message"]).removeprefix(_NOT_RUN)
-    if result.get("error_occurred"):
-        return name, "failed", "", "", "", str(result.get("error_message", ""))
-    seconds = float(result["real_time"]) * SECONDS[result["time_unit"]]
-    rates = [rate_text(float(value), key) for key, value in result.items() if key.endswith("/s")]
-    shares = _share(result, "share_of_limit"), _share(result, "communication")
-    return name, time_text(seconds), ", ".join(rates), *shares, str(result.get("label", ""))
-
-
-def _largest_loss(result: dict[str, Any]) -> str:
-    """With its share of all threads' time. It is empty for a row that loses nothing, such as a serial one."""
-    shares = {loss: float(result.get(f"share_{loss}", 0.0)) for loss in _LOSSES}
-    largest = max(shares, key=shares.__getitem__)
-    return f"{largest} {percent(shares[largest])}" if shares[largest] >= _LEAST_LOSS else ""
-
-
-def _row_with_speedup(result: dict[str, Any], widest_name: int) -> tuple[str, ...]:
-    name, time, rate, *shares, remark = row(result)
-    remark = "" if was_not_run(result) else remark
-    speedup = number(result["speedup"], 3) if "speedup" in result else ""
-    bounds = interval(result["estimate"]) if "estimate" in result and result["estimate"].n > 1 else ""
-    gains = speedup, bounds, _share(result, "efficiency")
-    # The whole message of a failure is printed after the tables.
-    remark = textwrap.shorten(remark, max(_LEAST_REMARK, line_width(COLUMNS) - len(GAP) - widest_name), placeholder=" ...")
-    return name, time, *gains, _share(result, "spread"), rate, *shares, _largest_loss(result), remark
-
-
-def speedup_sentence(result: dict[str, Any]) -> str:
-    name, _, speedup, bounds, *_ = _row_with_speedup(result, 0)
-    return f"{name}: speedup {speedup} {bounds}"
-
-
-_HEADER = (
-    ("", "", "", "", "", "", "", "share of", "time com-", "", ""),
-    ("benchmark", "time", "speedup", "95 % interval", "efficiency", "spread", "rate", "the limit", "municating", "main overhead", ""),
+_COLUMNS = (
+    *("benchmark", "shortest time", "speedup", "efficiency", "spread", "best rate"),
+    *("share of the limit", "time communicating", "main overhead", "remark"),
 )
-_ALWAYS_SHOWN = ("time", "rate")
+_OVERHEADS = ("serial", "uneven", "transfer", "synchronisation")
+_LEAST_OVERHEAD = 0.005
+_PREFIXES = ((1e9, "G"), (1e6, "M"), (1e3, "k"))
+_GAP = 2  # between the columns of a terminal's table
 
 
-def _table(rows: Sequence[tuple[str, ...]], columns: Sequence[int]) -> str:
-    """The names and these columns, without the rows that have nothing in them."""
-    upper = list(_HEADER[0])
-    # The speedup is not the ratio of these times or rates, which come from different moments.
-    if any(line[_HEADER[1].index("95 % interval")] for line in rows):
-        upper[1:3] = "shortest", "typical"
-        upper[_HEADER[1].index("rate")] = "best"
-    header = (upper, _HEADER[1]) if any(upper[column] for column in columns) else _HEADER[1:]
-    filled = [line for line in rows if any(line[column] for column in columns)]
-    cells = [[line[column] for column in (0, *columns)] for line in (*header, *filled)]
-    flush_right = [at for at, title in enumerate(cells[len(header) - 1]) if at > 0 and title]
-    if list(columns) == [len(_HEADER[1]) - 1]:
-        cells[0][1] = "remark"
-    return text_table(cells, flush_right, len(header))
+def rate(value: float, unit: str = "") -> Number:
+    """With the decimal prefix that suits it, as in 1.09 G steps/s."""
+    for factor, prefix in _PREFIXES:
+        if value >= factor:
+            return number(value, scale=1 / factor, unit=f"{prefix} {unit}".strip())
+    return number(value, unit=unit)
 
 
-def render(results: Sequence[dict[str, Any]]) -> str:
-    """A table, whose columns go on in another one where they would exceed the line width.
+def _rates(result: Result) -> Cell:
+    rates = [rate(result[unit], unit) for unit in rate_units(result)]
+    return rates[0] if len(rates) == 1 else ", ".join(map(str, rates))
 
-    A column that no row has anything in is left out. The reasons for 'not run' stand below.
-    """
-    widest_name = max((len(short_name(str(result["name"]))) for result in results), default=0)
-    rows = [_row_with_speedup(result, widest_name) for result in results]
-    tables: list[list[int]] = [[]]
-    for column, title in enumerate(_HEADER[1][1:], 1):
-        if title not in _ALWAYS_SHOWN and not any(line[column] for line in rows):
-            continue
-        if tables[-1] and max(map(len, _table(rows, [*tables[-1], column]).splitlines())) > line_width(COLUMNS):
-            tables.append([])
-        tables[-1].append(column)
-    reasons = dict.fromkeys(row(result)[-1] for result in results if was_not_run(result))
-    notes = [textwrap.fill(_NOT_RUN + reason, line_width(COLUMNS), subsequent_indent="  ") for reason in reasons]
-    return "\n".join(["\n\n".join(_table(rows, columns) for columns in tables), *notes])
+
+def _main_overhead(result: Result) -> str:
+    """With its share of all threads' time. It is empty for a row that loses nothing, such as a serial one."""
+    shares = {overhead: result.get(f"share_{overhead}", 0.0) for overhead in _OVERHEADS}
+    largest = max(shares, key=shares.__getitem__)
+    return f"{largest} {percent(shares[largest])}" if shares[largest] >= _LEAST_OVERHEAD else ""
+
+
+def _row(result: Result) -> Row:
+    name = short_name(result["name"])
+    if has_failed(result):
+        # The error itself follows all tables.
+        return Row([name, "failed", *[None] * (len(_COLUMNS) - 2)])
+    return Row(
+        [
+            name,
+            duration(wall_seconds(result)),
+            result.get("estimate", result.get("speedup")),
+            percent(result.get("efficiency")),
+            percent(result.get("spread")),
+            _rates(result),
+            percent(result.get("share_of_limit")),
+            percent(result.get("communication")),
+            _main_overhead(result),
+            result.get("label", ""),
+        ]
+    )
+
+
+def benchmark_table(program: str, summary: Sequence[Result]) -> Table:
+    """The rows that this machine could run, without the columns that are empty. `summary` comes from summarise()."""
+    rows = [_row(result) for result in summary if not was_not_run(result)]
+    return Table(program, _COLUMNS, rows).without_empty_columns()
+
+
+def not_run(summary: Sequence[Result]) -> dict[str, list[str]]:
+    """The names of the rows that this machine cannot run, by their reason."""
+    names: dict[str, list[str]] = {}
+    for result in filter(was_not_run, summary):
+        names.setdefault(result["error_message"].removeprefix(NOT_RUN), []).append(short_name(result["name"]))
+    return names
+
+
+def _width(table: Table) -> int:
+    """The width of the table in a terminal, where only its headings may wrap."""
+    layout = layout_of(table)
+    widths = []
+    for heading, *cells in zip(layout.headings, *layout.rows, strict=True):
+        widths.append(max(len(str(text)) for text in (*str(heading).split(), *cells)))
+    return sum(widths) + _GAP * (len(widths) - 1)
+
+
+def fitted(table: Table, width: int) -> list[Table]:
+    """The table in parts that fit this width. Each part repeats the first column."""
+    others = list(table.columns[1:])
+
+    def part(headings: Sequence[str]) -> Table:
+        return table.without(*(heading for heading in others if heading not in headings))
+
+    parts: list[list[str]] = []
+    for heading in others:
+        if parts and _width(part([*parts[-1], heading])) <= width:
+            parts[-1].append(heading)
+        else:
+            parts.append([heading])
+    return list(map(part, parts))

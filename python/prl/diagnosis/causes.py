@@ -14,8 +14,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from prl.advice import model
-from prl.advice.answer import duration
 from prl.advice.candidates import Candidate
+from prl.advice.phrases import duration
 from prl.advice.workload import Workload
 from prl.diagnosis.phases import NAMES, loop_profile
 from prl.records import Record
@@ -75,7 +75,7 @@ def parallel_bound(run: Record, cores: float, environments: int) -> float:
     others, whole = run["seconds"] - stepping, max(1, math.floor(cores))
     profile: Record = {**times, "cpu_share": computing, "gradient_bytes": 0}
     work = Workload("", environments, run["steps"], step * run["steps"], others, 0, whole, profile)
-    return float(run["seconds"] / model.round_seconds(work, Candidate("processes", environments), model.Machine(whole)))
+    return float(run["seconds"] / model.round_seconds(work, Candidate("processes", environments)))
 
 
 def _removable(name: str, share: float, verdict: str, next_step: str) -> Cause:

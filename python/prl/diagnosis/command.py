@@ -185,6 +185,6 @@ def main(words: list[str]) -> int:
     if options.html:
         from prl.diagnosis.page import page  # matplotlib takes half a second
 
-        write_output(options.html, page(redacted(found)).encode(errors="replace"))
+        write_output(options.html, page(redacted(found)).encode())
         print(f"wrote {options.html}", file=sys.stderr)
     return 0

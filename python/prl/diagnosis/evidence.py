@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from prl.advice.answer import Code, Section, duration
+from prl.advice.answer import Code
+from prl.advice.phrases import Section, duration
 from prl.diagnosis.causes import ALARM, percent, short, source_line
 from prl.diagnosis.phases import NAMES, loop_profile, loop_shares
 from prl.measuring.decisions import PRECISION

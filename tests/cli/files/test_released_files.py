@@ -13,7 +13,7 @@ from safetensors import safe_open
 
 import prl
 from benchmarks.coverage import recorded_ratios
-from benchmarks.limits.document import read_limits
+from prl.bench.limits.document import read_limits
 from benchmarks.regress.history import append_line, read_history
 from benchmarks.regress.record import read_base
 from plots.ppo.timing import rate

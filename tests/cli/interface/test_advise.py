@@ -34,18 +34,21 @@ def test_the_profile_tells_blocking_steps_from_busy_ones_and_steps_from_resets(t
 def test_advice_for_blocking_steps_is_many_workers_and_a_command_that_learns_the_same(tmp_path, monkeypatch):
     options = f"{SMALL_ROUNDS} --step-cost wait:2ms --steps 320 --target-return 1 --budget 20s --workers 2,8"
     monkeypatch.chdir(tmp_path)
-    found = advise(monkeypatch, f"{options} --hosts 2 --html a.html", launch_seconds=0.25)
+    found = advise(monkeypatch, f"{options} --html a.html", launch_seconds=0.25)
     advised = found["advised"]
     assert (found["bottleneck"], advised["workers"]) == ("blocking steps", 8)
     assert found["advised_to_target"]["held"] == found["advised_to_target"]["seeds"] > 0
     assert all(row["to_target"]["seeds"] for row in found["changing_learning"]) and found["changing_learning"]
     assert found["search"]["return"] == 1 and found["search"]["varied"] == [] and found["search"]["best"]["held"] > 0
-    assert found["other_machine"]["machine"]["hosts"] == 2
+    share = found["workload"]["collect_seconds"] / sum(
+        found["workload"][f"{phase}_seconds"] for phase in ("collect", "learn")
+    )
+    assert found["amdahl"]["limits"][0]["limit"] == pytest.approx(1 / (share / 4 + 1 - share))
     assert run([*shlex.split(advised["command"])[1:], "--record", "r.json"], tmp_path).status == 0
     serial = digest(tmp_path, SMALL_ROUNDS, f"--steps 320 --shards {advised['shards']}")
     assert read_json(tmp_path / "r.json")["parameters_digest"] == serial
     assert found["reproducibility"] == {"deterministic": True, "equals_serial": True}
-    assert "<svg" in (tmp_path / "a.html").read_text()
+    assert "image/svg" in (tmp_path / "a.html").read_text()
 
 
 @pytest.mark.parametrize("algorithm", ["ppo", "dqn"])
@@ -67,7 +70,7 @@ def test_a_budget_that_is_too_small_is_said_to_be(tmp_path):
     ("options", "named"),
     [
         ("--budget soon", "--budget"),
-        ("--hosts 2 --bandwidth fast", "--bandwidth"),
+        ("--cores 64", "--cores"),
         ("--collect mpi", "--collect"),
         ("--save_policy=p", "--save-policy"),
         ("--config c.toml", "--checkpoint"),

@@ -41,7 +41,7 @@ def test_blocking_steps_get_subprocesses_and_code_that_runs(tmp_path, monkeypatc
     assert best["subprocesses"] and best["environments"] == 8
     (in_turn,) = (row["phases"] for row in found["measured"] if not row["subprocesses"] and row["threads"] == 1)
     assert max(in_turn, key=in_turn.get) == "environments" and "--envs" not in found["prl"]["options"]
-    assert f"\n{best['code']}\n" in text(found) and "<pre>import" in page(found)
+    assert f"\n{best['code']}\n" in text(found) and '"language-text">import' in page(found)
     names = pasted(tmp_path, best["code"])
     if trainer == "sb3":
         assert names["model"].num_timesteps == 128 and names["model"].n_epochs == 1

@@ -13,7 +13,6 @@ import pytest
 from patience import HANG_SECONDS, eventually, slowdown
 from program import PRL, ROOT, expect_usage_error, run
 
-from benchmarks.diagnosis.__main__ import edited
 from prl import plot
 from prl.advice.answer import text_of
 from prl.diagnosis import answer, command, edits, race, watch
@@ -23,6 +22,7 @@ from prl.diagnosis.script import Script, scratch_folder, why_no_overlay
 from prl.diagnosis.system import cpu_quota
 from prl.errors import Error
 from prl.measuring.clock import Budget
+from tests.quality.diagnosis.__main__ import edited
 
 SB3 = """
 import torch, wandb

@@ -7,7 +7,7 @@ import pytest
 from fake_tools import script
 from program import ROOT, expect_usage_error, run, skip_without_open_mpi, train
 
-from benchmarks.programs import mpirun
+from prl.bench.programs import mpirun
 from prl.study.machine.software import missing_software
 
 MPI = "--collect mpi --workers 2 --rounds 1"

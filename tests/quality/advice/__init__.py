@@ -1,1 +1,1 @@
-"""The parts of `python -m benchmarks.advice_quality`."""
+"""The parts of `python -m tests.quality.advice_quality`."""

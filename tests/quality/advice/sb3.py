@@ -10,13 +10,13 @@ from __future__ import annotations
 from dataclasses import asdict, fields
 from pathlib import Path
 
-from benchmarks.advice.targets import OUTSIDE
 from prl.advice.other_trainers import advise_for, subject_of
 from prl.advice.problem import Budget, Problem
 from prl.advice.question import Question
 from prl.measuring.estimates import typical
 from prl.records import Record
 from prl.trainers.snippets import Setup
+from tests.quality.advice.targets import OUTSIDE
 
 # Small rounds keep the sweep short.
 WORKLOADS = (

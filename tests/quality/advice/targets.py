@@ -12,20 +12,20 @@ import statistics
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from benchmarks.advice.rule_of_thumb import rule_of_thumb
 from benchmarks.regress.revisions import tree_commit
 from prl.advice.candidates import Batches, Candidate
-from prl.advice.findings import Question, advise
+from prl.advice.findings import advise
 from prl.advice.learning import Curve, Trainer
 from prl.advice.problem import Problem
-from prl.advice.question import finite
+from prl.advice.question import Question, finite
 from prl.advice.workload import Workload
 from prl.measuring.series import in_turns
 from prl.modes import Mode
 from prl.records import Record
 from prl.study.machine.build import describe_build
+from tests.quality.advice.rule_of_thumb import rule_of_thumb
 
-OUTSIDE = "--env py:benchmarks.advice.environments"
+OUTSIDE = "--env py:tests.quality.advice.environments"
 # Each target is one that the rule of thumb holds with seed 1.
 WORKLOADS = (
     ("--env Acrobot-v1 --preset cleanrl --steps 200k", -100),

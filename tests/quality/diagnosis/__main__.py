@@ -1,4 +1,4 @@
-"""Judges prl diagnose: python -m benchmarks.diagnosis [causes] [overhead] [remedies] [--output DIR].
+"""Judges prl diagnose: python -m tests.quality.diagnosis [causes] [overhead] [remedies] [--output DIR].
 
   causes     of 12 scripts with a planted cause, at least 11 get it named first; 4 healthy ones get no alarm
   overhead   a watched healthy script takes at most 1.03 times as long
@@ -20,23 +20,23 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing
 from pathlib import Path
 
-from benchmarks.diagnosis.cases import CURABLE, HEALTHY, PLANTED
-from benchmarks.diagnosis.planted import TIMED
 from benchmarks.ending import end_with
 from benchmarks.regress.revisions import tree_commit
-from prl.advice.answer import ratio_text
+from prl.advice.phrases import ratio_text
 from prl.advice.question import estimate
 from prl.diagnosis.sampler import Sampler
 from prl.diagnosis.script import Script, scratch_folder
+from prl.executable import program
 from prl.measuring.estimates import speedup
 from prl.measuring.series import in_turns
 from prl.measuring.warm import WarmProgram
 from prl.own_files import check_own
-from prl.program import program
 from prl.records import Record
 from prl.watching import counters
+from tests.quality.diagnosis.cases import CURABLE, HEALTHY, PLANTED
+from tests.quality.diagnosis.planted import TIMED
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 _OVERHEAD_LINE, _TOLERANCE = 1.03, 1.1
 _OVERHEAD_LAUNCHES = 6
 _DEFAULT_BUDGET_SECONDS = 30
@@ -117,7 +117,7 @@ def remedies() -> Iterator[Record]:
 
 def main() -> int:
     parts = {part.__name__: part for part in (causes, overhead, remedies)}
-    parser = argparse.ArgumentParser(prog="benchmarks.diagnosis", description=__doc__)
+    parser = argparse.ArgumentParser(prog="tests.quality.diagnosis", description=__doc__)
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     parser.add_argument("parts", nargs="*", metavar="PART", help="default: all")
     parser.add_argument("--output", type=Path, default=ROOT / "results" / "bench", metavar="DIR")

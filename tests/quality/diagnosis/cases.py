@@ -8,7 +8,7 @@ import gymnasium as gym
 import numpy as np
 import torch
 from torch import nn
-from benchmarks.diagnosis.planted import Planted, Stopwatch
+from tests.quality.diagnosis.planted import Planted, Stopwatch
 
 def make():
     return {environment}

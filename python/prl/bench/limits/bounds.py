@@ -17,14 +17,10 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from benchmarks.limits.rates import Rates
-from benchmarks.table import SECONDS, short_name
+from prl.bench.limits.rates import Rates
+from prl.bench.results import short_name, wall_seconds
 
 Result = Mapping[str, Any]
-
-
-def measured_seconds(result: Result) -> float:
-    return float(result["real_time"]) * SECONDS[result["time_unit"]]
 
 
 def _work(result: Result, part: str) -> float:
@@ -65,7 +61,7 @@ def stepped(result: Result, rates: Rates) -> float:
     threads = int(sharing[1]) if sharing else 1
     # A register holds half as many doubles.
     rate = threads * rates.steps(environment, threads) / (2 if scalar == "double" else 1)
-    return measured_seconds(result) * float(result["steps/s"]) / rate
+    return wall_seconds(result) * float(result["steps/s"]) / rate
 
 
 @dataclass(frozen=True)
@@ -166,4 +162,4 @@ def share_of_limit(result: Result, rates: Rates) -> float | None:
         return None
     least_seconds = rule.seconds(result, rates)
     # A row that declares no work has no limit.
-    return least_seconds / measured_seconds(result) if least_seconds > 0 else None
+    return least_seconds / wall_seconds(result) if least_seconds > 0 else None

@@ -14,15 +14,15 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
-from benchmarks.programs import BenchmarkError
-from benchmarks.regress.revisions import ROOT
-from benchmarks.repetitions import is_measurement
-from benchmarks.table import SECONDS, short_name
+from prl.bench.results import is_measurement, rate_units, short_name, wall_seconds
+from prl.launcher import BenchmarkError
+from prl.report.records import describe_machine
 from prl.study.machine.build import BuildError, describe_build
 from prl.study.running.freshness import SCHEMA_VERSION, RecordError, read_json, write_json
+from prl.suite import SUITE
 
 KIND = "limits"
-FILE = ROOT / "results" / "limits" / "limits.json"
+FILE = SUITE / "results" / "limits" / "limits.json"
 _HOW = "`make limits` measures this machine in about three minutes"
 
 
@@ -54,11 +54,10 @@ def samples_of(results: Sequence[dict[str, Any]]) -> dict[str, Sample]:
         if not is_measurement(result) or result.get("error_occurred"):
             continue
         name = short_name(str(result["name"]))
-        unit = next((key for key in result if key.endswith("/s")), "")
+        unit = next(iter(rate_units(result)), "")
         before = found.get(name, Sample([], [], unit))
-        seconds = float(result["real_time"]) * SECONDS[result["time_unit"]]
         rates = [*before.rates, float(result[unit])] if unit else []
-        found[name] = Sample([*before.seconds, seconds], rates, unit)
+        found[name] = Sample([*before.seconds, wall_seconds(result)], rates, unit)
     return found
 
 
@@ -71,9 +70,10 @@ def machine_of(build: Path) -> dict[str, Any]:
 
 
 def machine_text(machine: Mapping[str, Any]) -> str:
+    """With the caches, since hosts give several CPUs the same name."""
+    text = describe_machine({"machine": machine, "build": machine})
     sizes = "/".join(str(size // 1024) for size in (machine.get("caches") or {}).values())
-    caches = f", caches of {sizes} KiB" if sizes else ""
-    return f"{machine['cpu']}, {machine['usable_cores']} cores, {machine['instruction_set']}{caches}"
+    return f"{text}, caches of {sizes} KiB" if sizes else text
 
 
 def read_limits(path: Path, machine: Mapping[str, Any]) -> Limits:

@@ -6,8 +6,8 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from benchmarks.limits.document import Sample
-from benchmarks.programs import BenchmarkError
+from prl.bench.limits.document import Sample
+from prl.launcher import BenchmarkError
 
 _LINE_BYTES = 64
 

@@ -18,8 +18,8 @@ from matplotlib.colors import LinearSegmentedColormap
 from matplotlib.figure import Figure as Drawing
 from matplotlib.ticker import FuncFormatter, LogLocator, NullFormatter
 
-from benchmarks.table import SECONDS, short_name
-from prl.report.figures.drawing import BLUE, GREY, style, svg_bytes
+from prl.bench.results import SECONDS, short_name, wall_seconds
+from prl.report.figures.drawing import BLUE, GREY
 
 Results = Sequence[Mapping[str, Any]]
 
@@ -87,7 +87,7 @@ def _draw(axes: Axes, panel: Panel, limits: tuple[float, float], of_limit: bool)
     axes.tick_params(axis="y", length=0)
     if limits[1] < _SHORT_AXIS * limits[0]:
         axes.xaxis.set_major_locator(LogLocator(subs=(1, 2, 5)))
-    axes.xaxis.set_major_formatter(FuncFormatter(lambda value, _: _share(value) if of_limit else _time(value)))
+    axes.xaxis.set_major_formatter(FuncFormatter(lambda value, _: _share(value) if of_limit else time_tick(value)))
     axes.xaxis.set_minor_formatter(NullFormatter())
     if of_limit:
         axes.axvline(1.0, color=GREY, linewidth=1.2, zorder=1)
@@ -99,26 +99,26 @@ def _share(value: float) -> str:
     return f"{100 * value:g} %"
 
 
-def _time(seconds: float) -> str:
+def time_tick(seconds: float) -> str:
     unit = next((unit for unit in ("s", "ms", "us") if seconds >= SECONDS[unit]), "ns")
-    return f"{seconds / SECONDS[unit]:g} {unit}"
+    return f"{seconds / SECONDS[unit]:g} {unit}" if seconds > 0 else "0"
 
 
 def _columns(panels: Sequence[Panel]) -> list[list[Panel]]:
     """In order, cut where both columns are about equally high."""
     total = sum(panel.inches for panel in panels)
     cut = min(range(len(panels) + 1), key=lambda i: abs(total - 2 * sum(panel.inches for panel in panels[:i])))
-    return [column for column in (panels[:cut], panels[cut:]) if column]
+    return [list(column) for column in (panels[:cut], panels[cut:]) if column]
 
 
-def benchmark_figure(programs: Mapping[str, Results]) -> bytes:
-    """SVG of the results of each program."""
+def benchmark_figure(programs: Mapping[str, Results]) -> Drawing:
+    """A panel for the results of each program."""
     everything = [result for results in programs.values() for result in results if not result.get("error_occurred")]
     of_limit = any("share_of_limit" in result for result in everything)
     key = "share_of_limit" if of_limit else "seconds"
     timed = {
         program: [
-            {**result, "seconds": float(result["real_time"]) * SECONDS[result["time_unit"]]}
+            {**result, "seconds": wall_seconds(result)}
             for result in results
             if not result.get("error_occurred")
         ]
@@ -131,19 +131,18 @@ def benchmark_figure(programs: Mapping[str, Results]) -> bytes:
     columns = _columns(panels) or [[]]
     height = _TOP_INCHES + max((sum(panel.inches for panel in column) for column in columns), default=1.0)
     width = len(columns) * _COLUMN_INCHES
-    with style("benchmarks"):
-        drawing: Drawing = plt.figure(figsize=(width, height))
-        for number, column in enumerate(columns):
-            top = height - _TOP_INCHES
-            left = number * _COLUMN_INCHES + _LABEL_INCHES
-            for panel in column:
-                body = _ROW_INCHES * len(panel.rows)
-                place = (left, top - 0.3 - body, _COLUMN_INCHES - _LABEL_INCHES - _GAP_INCHES, body)
-                axes = drawing.add_axes((place[0] / width, place[1] / height, place[2] / width, place[3] / height))
-                _draw(axes, panel, limits, of_limit)
-                top -= panel.inches
-        what = "Share of the limit that this machine sets" if of_limit else "Time of an iteration"
-        drawing.text(0.01, 1 - 0.15 / height, what, fontsize=11, fontweight="bold", va="top")
-        sizes = "from the smallest size, light, to the largest, dark"
-        drawing.text(0.01, 1 - 0.36 / height, sizes, fontsize=8, color=GREY, va="top")
-        return svg_bytes(drawing)
+    drawing = plt.figure(figsize=(width, height))
+    for number, column in enumerate(columns):
+        top = height - _TOP_INCHES
+        left = number * _COLUMN_INCHES + _LABEL_INCHES
+        for panel in column:
+            body = _ROW_INCHES * len(panel.rows)
+            place = (left, top - 0.3 - body, _COLUMN_INCHES - _LABEL_INCHES - _GAP_INCHES, body)
+            axes = drawing.add_axes((place[0] / width, place[1] / height, place[2] / width, place[3] / height))
+            _draw(axes, panel, limits, of_limit)
+            top -= panel.inches
+    what = "Share of the limit that this machine sets" if of_limit else "Time of an iteration"
+    drawing.text(0.01, 1 - 0.15 / height, what, fontsize=11, fontweight="bold", va="top")
+    sizes = "from the smallest size, light, to the largest, dark"
+    drawing.text(0.01, 1 - 0.36 / height, sizes, fontsize=8, color=GREY, va="top")
+    return drawing

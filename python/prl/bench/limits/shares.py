@@ -6,30 +6,25 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
-from benchmarks.limits.bounds import share_of_limit
-from benchmarks.limits.document import FILE, machine_of, read_limits
-from benchmarks.limits.rates import Rates
-from benchmarks.programs import BenchmarkError
-from benchmarks.table import short_name
-
+from prl.bench.limits.bounds import share_of_limit
+from prl.bench.limits.document import FILE, machine_of, read_limits
+from prl.bench.limits.rates import Rates
+from prl.bench.results import short_name
+from prl.launcher import BenchmarkError
 
 _MOST = 1.1  # what disturbances of the limit's own measurement explain
 
 
 class Shares:
-    """`why_not` is empty, or one line that says why there are none and what to do; `doubt`, why they may be wrong; `above`,
-    which benchmarks are faster than their limit, which is then none."""
-
     def __init__(self, build: Path, file: Path = FILE):
-        self.why_not = ""
-        self.doubt = ""
-        self.above: list[str] = []
+        self.why_not = ""  # the error that left some or all rows without a share
+        self.were_disturbed = False  # whether the machine was busy while its limits were measured
+        self.above: list[str] = []  # the rows that are faster than their limit
         self._rates: Rates | None = None
         try:
             limits = read_limits(file, machine_of(build))
             self._rates = Rates(limits.samples)
-            if limits.busy:
-                self.doubt = "the machine did other things while `make limits` ran: run it again"
+            self.were_disturbed = limits.busy
         except BenchmarkError as error:
             self.why_not = str(error)
 

@@ -7,27 +7,22 @@ benchmark and its training (trainings.py).
 
 from __future__ import annotations
 
-import math
 import time
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from functools import cache
+from functools import cache, partial
 from itertools import cycle, islice
 from typing import Any
 
 import gymnasium
 
-from benchmarks.parts import trainings
-from benchmarks.parts.rows import PYTHON_ENVIRONMENTS
-from benchmarks.programs import Benchmark, run_launch
-from benchmarks.repetitions import is_measurement, repeated
-from benchmarks.serial_turns import time_in_turns
-from benchmarks.speedup import LAUNCH
-from benchmarks.table import short_name, was_not_run
-from prl.launcher import BenchmarkError
-from prl.measuring.series import Series, another_pass_fits, spread
-
-Document = dict[str, Any]
+from prl.bench.limits.shares import Shares
+from prl.bench.parts import trainings
+from prl.bench.parts.rows import PYTHON_ENVIRONMENTS
+from prl.bench.passes import Launched, in_passes, launch_rows
+from prl.bench.programs import Benchmark, repeated
+from prl.bench.results import Result, short_name, was_not_run
+from prl.measuring.series import another_pass_fits
 
 PASSES = 9
 _FEWEST_PASSES = 6  # the fewest values whose range is a 95 % interval of their median
@@ -35,10 +30,9 @@ _MOST_SECONDS = 570.0  # leaves time to draw the page
 _REPETITIONS = 3
 # One iteration of these programs' rows takes up to a second.
 _SLOW_PROGRAMS = ("ppo_update", "plain_rounds")
-_TIMEOUT_SECONDS = 600.0
 _BARE_STEPS = 4096
-# A bare loop runs right after the program that it is compared with.
-_PLACE_OF = {"multiply_add": "layer_products", "bare_stepping": "environment_stepping"}
+# The core's peak is timed right after the program that it is compared with.
+_PLACE_OF = {"multiply_add": "layer_products"}
 
 
 @cache
@@ -50,9 +44,9 @@ def _python_environment(name: str) -> tuple[Any, list[Any]]:
     return environment, [environment.action_space.sample() for _ in range(_BARE_STEPS // 4)]
 
 
-def _bare_python_loop(name: str) -> Document:
+def _bare_python_loop(name: str) -> Result:
     """Times Gymnasium's own loop, and returns the result in Google Benchmark's form."""
-    result: Document = {"name": f"simulator/bare/gym:{name}/real_time", "run_type": "iteration", "time_unit": "s"}
+    result: Result = {"name": f"simulator/bare/gym:{name}/real_time", "run_type": "iteration", "time_unit": "s"}
     try:
         environment, actions = _python_environment(name)
     except (gymnasium.error.Error, ImportError) as error:
@@ -76,62 +70,34 @@ def _launches(rows: Sequence[Benchmark]) -> list[list[Benchmark]]:
     return [groups[key] for key in sorted(groups)]
 
 
-def _documents(rows: Sequence[Benchmark], min_seconds: float) -> Iterator[Document]:
-    program = rows[0].program.name
-    if program == "training_round":
-        timed = time_in_turns(rows, _REPETITIONS, min_seconds, _TIMEOUT_SECONDS, quiet=True)
-        yield from timed.values()
-        # A row that has failed in its turns is launched alone, which gives its error.
-        for row in set(rows) - timed.keys():
-            yield run_launch([row], repeated([row], 1, min_seconds), _TIMEOUT_SECONDS)
-        return
-    if program == "simulator_stepping":
+def _launch(rows: Sequence[Benchmark], min_seconds: float) -> Launched:
+    """Launches rows of one program, and then the trainings that have their parts."""
+    program = rows[0].program
+    launched = Launched()
+    if program.name == "training_round":
+        launched = launch_rows(rows, _REPETITIONS, min_seconds, quiet=True)
+    elif program.name == "simulator_stepping":
         # An interpreter's first steps are slow, and it stays only while the repetitions of its row follow each other.
-        options = [f"--benchmark_min_time={min_seconds}", f"--benchmark_repetitions={_REPETITIONS + 1}"]
-        document = run_launch(rows, options, _TIMEOUT_SECONDS)
-        steady = [row for row in document["benchmarks"] if row.get("repetition_index") or row.get("error_occurred")]
-        yield document | {"benchmarks": steady + [_bare_python_loop(name) for name in PYTHON_ENVIRONMENTS]}
-        return
-    repetitions = 1 if program in _SLOW_PROGRAMS else _REPETITIONS
-    yield run_launch(rows, repeated(rows, repetitions, min_seconds), _TIMEOUT_SECONDS)
+        launched.run(rows, [f"--benchmark_min_time={min_seconds}", f"--benchmark_repetitions={_REPETITIONS + 1}"])
+        steady = [row for row in launched.results if row.get("repetition_index") or row.get("error_occurred")]
+        launched.results = steady + [_bare_python_loop(name) for name in PYTHON_ENVIRONMENTS]
+    else:
+        launched.run(rows, repeated(rows, 1 if program.name in _SLOW_PROGRAMS else _REPETITIONS, min_seconds))
+    measured = {short_name(row["name"]) for row in launched.results if not was_not_run(row)}
+    launched.results += trainings.results(program.parents[1] / "prl", measured)
+    return launched
 
 
-def is_out_of_time(passes: int, seconds: float) -> bool:
-    """Whether a slow machine should omit the remaining passes."""
-    return _FEWEST_PASSES <= passes < PASSES and not another_pass_fits(passes, seconds, _MOST_SECONDS)
+def needs_pass(_: Launched, passes: int, seconds: float) -> bool:
+    """A slow machine omits the last passes."""
+    return passes < PASSES and another_pass_fits(passes, seconds, _MOST_SECONDS)
 
 
-def add_pass(rows: Sequence[Benchmark], number: int, min_seconds: float, document: Document) -> list[str]:
-    """Adds one launch of every row to the document, and returns what failed."""
-    failures = []
-    for launch in _launches(rows):
-        begin = len(document["benchmarks"])
-        try:
-            for part in _documents(launch, min_seconds):
-                document["context"] = part["context"] | document["context"]
-                document["benchmarks"] += [row | {LAUNCH: number} for row in part["benchmarks"] if is_measurement(row)]
-        except BenchmarkError as error:
-            failures.append(str(error))
-        measured = {short_name(row["name"]) for row in document["benchmarks"][begin:] if not was_not_run(row)}
-        prl = launch[0].program.parents[1] / "prl"
-        document["benchmarks"] += [row | {LAUNCH: number} for row in trainings.results(prl, measured)]
-    return failures
-
-
-def in_passes(
-    rows: Sequence[Benchmark], passes: int | None, min_seconds: float, document: Document
-) -> Iterator[list[str]]:
-    """Adds so many passes to the document, or else PASSES as far as time allows. Yields what failed in each."""
-    started = time.monotonic()
-    launches = [tuple(launch) for launch in _launches(rows)]
-
-    def wants_more(_: object) -> list[tuple[Benchmark, ...]]:
-        is_done = passes or series.passes == PASSES or is_out_of_time(series.passes, time.monotonic() - started)
-        return [] if is_done else launches
-
-    def take(launch: tuple[Benchmark, ...], number: int) -> list[str]:
-        return add_pass(launch, number, min_seconds, document)
-
-    series = Series(take, dict.fromkeys(launches, passes or _FEWEST_PASSES), [wants_more], math.inf)
-    for _ in spread(series):
-        yield [failure for by_pass in series.samples.values() for failure in by_pass[-1]]
+def passes_over(
+    rows: Sequence[Benchmark], passes: int | None, min_seconds: float, shares: Shares
+) -> Iterator[Launched]:
+    """So many passes, or else PASSES as far as time allows. Yields all that was launched after each."""
+    launchers = [partial(_launch, together, min_seconds) for together in _launches(rows)]
+    if passes:
+        return in_passes(launchers, shares, passes)
+    return in_passes(launchers, shares, _FEWEST_PASSES, needs_pass)

@@ -55,16 +55,6 @@ BUSY_PLAIN = "plain/busy:500us"
 BUILT_IN_ENVIRONMENTS = ("CartPole-v1", "Pendulum-v1")
 HALF_CHEETAH = "simulator/step/HalfCheetah-v5/environments:8/workers:1/sync:256"
 PYTHON_ENVIRONMENTS = ("CartPole-v1", "LunarLander-v3")
-_BUILT_IN = "environment/step/{}/float/environments:1024", "limit/stepping/{}/environments:1024/threads:1"
-_SIMULATOR = "simulator/step/{}/environments:8/workers:1/sync:256", "simulator/bare/{}"
-# Scripts read these rows from summary.json, and the page shows them for samples that lack STEPPING's.
-# Each has its kind, its name, and the patterns of prl's row and of the bare loop's.
-ENVIRONMENTS = (
-    ("built in", "CartPole-v1", _BUILT_IN),
-    ("built in", "Pendulum-v1", _BUILT_IN),
-    ("MuJoCo", "HalfCheetah-v5", _SIMULATOR),
-    *(("Python", f"gym:{name}", _SIMULATOR) for name in PYTHON_ENVIRONMENTS),
-)
 
 
 def message(pattern: str, mode: str, size: int) -> str:
@@ -104,6 +94,30 @@ STEPPING = (
         for name in PYTHON_ENVIRONMENTS
     ),
 )
+# Stored samples that lack those rows have these.
+STEPPING_WITHOUT_OBSERVATIONS = (
+    *(
+        Stepping(
+            name,
+            "built in, no observations",
+            1024,
+            f"environment/step/{name}/float/environments:1024",
+            f"limit/stepping/{name}/environments:1024/threads:1",
+        )
+        for name in BUILT_IN_ENVIRONMENTS
+    ),
+    Stepping("HalfCheetah-v5", "MuJoCo", 8, HALF_CHEETAH, "simulator/bare/HalfCheetah-v5"),
+    *(
+        Stepping(
+            f"gym:{name}",
+            "Python, a request for each step",
+            8,
+            f"simulator/step/gym:{name}/environments:8/workers:1/sync:256",
+            f"simulator/bare/gym:{name}",
+        )
+        for name in PYTHON_ENVIRONMENTS
+    ),
+)
 
 
 def all_reduce(kind: str, gradient: str) -> str:
@@ -126,6 +140,9 @@ def plain_round(mode: str, program: str) -> str:
     return f"plain_ppo/{_with_workers(mode)}/{program}"
 
 
+BUSY_SERIAL_ROUND = plain_round("serial", BUSY_PLAIN)
+
+
 def all_names() -> set[str]:
     modes = ("serial", *PARALLEL_MODES)
     names = {PEAK, WRITE_AND_READ_MEGABYTE}
@@ -139,5 +156,4 @@ def all_names() -> set[str]:
     names.update(f"product/{name}/{library}" for name, library in product(PRODUCTS, ("prl", "libtorch")))
     names.update(plain_round(*row) for row in product(modes, ("plain", "prl", BUSY_PLAIN)))
     names.update(name for line in STEPPING for name in (line.row, line.bare_loop) if name)
-    names.update(pattern.format(name) for _, name, patterns in ENVIRONMENTS for pattern in patterns)
     return names

@@ -6,13 +6,12 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from benchmarks.limits.bounds import measured_seconds
-from benchmarks.speedup import LAUNCH, SERIAL_RATE, median_by_launch, wall_rate
-from benchmarks.table import short_name, was_not_run
+from prl.bench.parts.rows import WRITE_AND_READ_MEGABYTE
+from prl.bench.results import Result, short_name, wall_seconds, was_not_run
+from prl.bench.speedup import LAUNCH, SERIAL_RATE, median_by_launch, wall_rate
 from prl.measuring.estimates import ERROR, typical
+from prl.report.records import describe_machine
 from prl.statistics import Estimate
-
-Result = dict[str, Any]
 
 
 def _estimate(values: Mapping[int, float]) -> Estimate | None:
@@ -35,11 +34,21 @@ class Samples:
         if not self._results:
             raise ValueError("no benchmark has a result")
 
+    @property
+    def machine(self) -> str:
+        machine = {"cpu": self.context["cpu"], "usable_cores": int(self.context["usable_cores"])}
+        return describe_machine({"machine": machine, "build": self.context})
+
+    @property
+    def moves_fresh_data(self) -> bool:
+        """False for stored samples whose rows neither wrote new input nor read their result."""
+        return bool(self._results[WRITE_AND_READ_MEGABYTE])
+
     def _by_launch(self, name: str, quantity: Callable[[Result], float]) -> dict[int, float]:
         return median_by_launch(self._results[name], map(quantity, self._results[name]))
 
     def seconds(self, name: str) -> Estimate | None:
-        return _estimate(self._by_launch(name, measured_seconds))
+        return _estimate(self._by_launch(name, wall_seconds))
 
     def rate(self, name: str) -> Estimate | None:
         return _estimate(self._by_launch(name, wall_rate))

@@ -7,22 +7,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from benchmarks.parts import rows
-from benchmarks.programs import mpirun
+from prl.bench.parts import rows
+from prl.bench.programs import mpirun
 from prl.launcher import OUTPUT, BenchmarkError, run_for_document
 
 Record = Mapping[str, Any]
 
 _COMMON = "--warmup-rounds 1 --evaluate-every 0 --final-episodes 0 --progress none"
 _TIMEOUT_SECONDS = 120.0
-_HUGE_PAGES = (
-    "A training sends its weights from huge pages, which the kernel copies faster than the benchmark's ordinary pages. "
-    "The two are also separate launches, whose cores can lie near or far apart."
-)
-_READ_WHILE_COMPUTING = (
-    "In shared memory, half of the result crosses between the cores only when it is read. The benchmark waits for "
-    "that, whereas a training reads it during the next forward pass, which its record counts as computing."
-)
 
 
 @dataclass(frozen=True)
@@ -34,7 +26,7 @@ class Training:
     options: str
     seconds: Callable[[Record], float]
     write_and_read: str = ""  # the row whose time the benchmark includes, although the record counts it elsewhere
-    why_faster: str = ""  # the page gives this reason if the training takes under half of the benchmark's time
+    why_faster: str = ""  # selects the page's reason if the training takes under half of the benchmark's time
     units: float = 1.0  # that the page shows together
 
     @property
@@ -70,7 +62,7 @@ def _trainings() -> Iterator[Training]:
         f"--env Pendulum-v1 --preset sb3 --hidden 360,360 --steps-per-round 64 --epochs 1 --rounds 100 {ranks}",
         _delivery_of_a_byte,
         rows.WRITE_AND_READ_MEGABYTE,
-        _HUGE_PAGES,
+        "huge pages",
         units=1e6,
     )
     # The networks have as many parameters as rows.GRADIENTS, within 1 %.
@@ -81,9 +73,7 @@ def _trainings() -> Iterator[Training]:
         local = rows.write_and_read(gradient)
         part = f"an all-reduce of {size}"
         shared, direct = (rows.all_reduce(kind, gradient) for kind in ("mpi_shared_memory", "mpi"))
-        yield Training(
-            f"{part} in shared memory", shared, f"{options} shared-memory", _all_reduce, local, _READ_WHILE_COMPUTING
-        )
+        yield Training(f"{part} in shared memory", shared, f"{options} shared-memory", _all_reduce, local, "read later")
         yield Training(f"{part} by messages", direct, f"{options} direct", _all_reduce, local)
     options = "--env CartPole-v1 --preset fast --steps-per-round 2048 --rounds 100 --collect threads --workers 2"
     part = "rollouts of 128 steps on two threads"

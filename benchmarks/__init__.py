@@ -1,1 +1,0 @@
-import experiments  # noqa: F401  (finds the package `prl`)

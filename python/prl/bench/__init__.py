@@ -1,0 +1,1 @@
+"""`prl bench`: runs the Google Benchmark programs, and shows their times, speedups and shares of a limit."""

@@ -1,0 +1,1 @@
+"""What this machine can do, as `make limits` has measured it, and how much of that a benchmark reaches."""
