@@ -10,6 +10,8 @@ from small_task import status_of, task_of
 from prl.study.planning.study import FOLDER, study_named
 from prl.study.planning.task import Costs
 
+ONLY_IN_FULL = ("algorithm_seeds", "ppo_seeds", "zoo")
+
 
 @pytest.fixture(autouse=True)
 def elsewhere(tmp_path, monkeypatch):
@@ -35,11 +37,13 @@ def planned(task, name):
 
 @pytest.mark.parametrize("name", sorted(path.stem for path in FOLDER.glob("*.toml")))
 def test_a_copy_plans_the_same_runs_and_estimates(name, monkeypatch):
+    monkeypatch.setattr("prl.study.planning.configuration.Configuration.reason_unavailable", lambda *_: "")
     monkeypatch.setattr("prl.study.planning.runner_check.ask_runner", lambda *_: {})
     monkeypatch.setattr("prl.study.request.load_studies", _studies_for(name))
     shutil.copy(FOLDER / f"{name}.toml", "mine.toml")
-    original = planned(task_of("--prl", PRL, "--only", name), name)
-    assert original[0] and planned(task_of("--prl", PRL, "--study", "mine.toml"), "mine") == original
+    words = ["--prl", PRL, "--profile", "full" if name in ONLY_IN_FULL else "default"]
+    original = planned(task_of(*words, "--only", name), name)
+    assert original[0] and planned(task_of(*words, "--study", "mine.toml"), "mine") == original
 
 
 def _studies_for(name):

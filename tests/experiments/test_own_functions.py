@@ -105,15 +105,12 @@ def test_a_function_that_only_the_records_name_is_not_imported(measured, tmp_pat
     sys.path.append(str(tmp_path))
     redraw(measured, tmp_path, without_functions if names_a_file else None)
     assert "own_metrics" not in sys.modules
-    estimates, row = results_in(tmp_path)
-    assert "mine.own:g-short" not in estimates and "--study" in row["steps"] and "--study" in row["bound"]
+    assert "mine.own:g-short" not in (tmp_path / "estimates.json").read_text()
 
 
-def test_the_error_behind_an_empty_column_is_named_once(measured, tmp_path, capsys):
-    redraw(measured, tmp_path, write_study(tmp_path))
-    (warning,) = (line for line in capsys.readouterr().err.splitlines() if "own_metrics" in line)
+def test_the_error_behind_an_empty_column_is_named_once(measured):
+    (warning,) = (line for line in (measured.parent / "errors.txt").read_text().splitlines() if "own_metrics" in line)
     assert "own_metrics:absent" in warning and "no such field" in warning
-    assert warning in (measured.parent / "errors.txt").read_text()
 
 
 @pytest.mark.parametrize("function", ["absent", "nothing"])

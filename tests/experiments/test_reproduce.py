@@ -291,8 +291,8 @@ def test_dry_run_knows_what_is_up_to_date(
 
 def test_only_the_named_studies_are_run(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     words = ["--profile", "smoke", "--prl", str(FAKE_RUNNER), "--output", str(tmp_path), "--dry-run", "--only"]
-    assert status_of(*words, "gossip.mixing") == 0
+    assert status_of(*words, "rules.learning") == 0
     commands = [line for line in capsys.readouterr().out.splitlines() if "--seed" in line]
-    assert {command.split()[0].partition("-")[0] for command in commands} == {"gossip.mixing", "workers.control"}
+    assert {command.split()[0].partition("-")[0] for command in commands} == {"rules.learning", "workers.control"}
     assert status_of(*words, "gosip") == 2
     assert "gossip" in capsys.readouterr().err

@@ -24,7 +24,8 @@ def project(tmp_path):
     for name in NAMES:
         (tmp_path / name).mkdir()
         (tmp_path / name / "users_config.py").touch()
-    (tmp_path / "plots/__init__.py").touch()
+    for package in ("plots", "benchmarks"):
+        (tmp_path / package / "__init__.py").touch()
     (tmp_path / "world.py").write_text(WORLD)
     (tmp_path / "own_env.py").write_text((ROOT / "examples/my_env.py").read_text())
     (tmp_path / "simulator.py").write_text(IMPORTS)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 import re
+import sys
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -68,7 +69,9 @@ def _first_runs(study: Study, profile: Profile, build: Build) -> list[tuple[Conf
         reasons = [f"{cell}: {reason}" for cell, reason in study.reasons(build).items()]
         if not study.cells:
             reasons.append("add a heading like [groups.speed.cells], and below it a cell like serial = {}")
-        reasons.append(f"no cell has replicates in the profile '{profile.name}'")
+        others = [name for name, amounts in study.amounts.items() if any(cell.count(amounts, sys.maxsize) for cell in study.cells)]
+        way_on = f": give --profile {others[-1]}" if others and profile.name not in others else ""
+        reasons.append(f"no cell has replicates in the profile '{profile.name}'{way_on}")
         raise ValueError(f"{study.path} plans no run: {reasons[0]}")
     runs = [run for stage in stages for run in stage.runs if run.replicate == 1 and not run.program]
     return [(run.cell, run) for run in runs]
