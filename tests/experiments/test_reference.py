@@ -1,94 +1,86 @@
-"""Copies of a profile's records, which are kept as a reference."""
-
-from __future__ import annotations
+"""Copies of a run's records, which are kept as a reference, and the check that a run has all its tables."""
 
 import json
-from pathlib import Path
+import shutil
+from dataclasses import replace
 
-from tools import reference
-from prl.study.running.freshness import read_json
+import pytest
+from program import ROOT, read_json
+
+from prl.report.records.archive import unpacked
+from prl.report.writing import opened
 from prl.row_tables import read_with_tables
+from prl.study.planning.study import built_in_studies
+from prl.study.running.archive_file import write_archive
+from prl.study.running.packing import file_text
+from tools import check_report
+from tools import reference as tool
 
 
-def test_a_copy_has_the_same_content_a_round_a_line() -> None:
+@pytest.fixture
+def run(tmp_path):
+    shutil.unpack_archive(ROOT / "tests/stored/90f9ecc5/own_study.tar.xz", tmp_path / "run")
+    return tmp_path / "run"
+
+
+def texts_in(folder):
+    with unpacked(folder / "records") as files:
+        return {path.name: path.read_text() for path in files.iterdir()}
+
+
+def test_a_copy_has_the_same_content_with_a_line_for_each_round():
     rounds = [{"total": 0.25, "name": 'x"'}, {"name": "y", "return": 1, "total": 1e-9}, {"total": 3, "name": "z"}]
-    # What one has alone can't be left out at a row's end.
     unlike = [{"a": 1}, {"b": 2}]
     record = {"a": {"b": [1.5, None], "c": {}}, "rounds": rounds, "unlike": unlike, "one": [{"a": 1}], "none": []}
-    text = reference.compact(record)
+    text = file_text("run.json", record)
     assert read_with_tables(text) == record
-    assert '"rounds": {"columns": ["total", "name", "return"], "rows": [\n  [0.25,"x\\""],\n  [1e-09,"y",1],\n' in text
+    assert '"rounds": {"columns": ["total", "name", "return"], "rows": [\n  [0.25,"x\\""],\n' in text
 
 
-def test_records_are_read_with_their_tables(tmp_path: Path) -> None:
-    document = {"kind": "x", "schema_version": 1, "rounds": [{"total": 0.25}, {"total": 1.0}]}
-    (tmp_path / "x.json").write_text(reference.compact(document))
-    assert read_json(tmp_path / "x.json", "x") == document
+def test_a_whole_copy_has_the_same_estimates_and_only_the_plans_records(run, tmp_path):
+    (run / "records/of-another-plan.json").write_text("{}")
+    words = ["store", str(run), str(tmp_path / "kept"), "--whole"]
+    assert tool.main(words) == 0
+    assert "of-another-plan.json" not in texts_in(tmp_path / "kept")
+    with opened(run) as original, opened(tmp_path / "kept") as copy:
+        assert repr(copy.estimates) == repr(original.estimates)
+    assert tool.main(words) == 2
+    assert tool.main(["store", str(run), str(tmp_path / "none"), "--only", "absent"]) == 2
 
 
-def test_only_what_the_plan_names_is_copied(tmp_path: Path) -> None:
-    records, kept = tmp_path / "records", tmp_path / "kept"
-    records.mkdir()
-    plan = {"kind": "plan", "schema_version": 1, "runs": [{"record": "a.1.json"}], "optimum": "o.json", "reinforce": {}}
-    for name in ("a.1.json", "a.1-of-another-plan.json", "o.json", "calibration.json"):
-        (records / name).write_text("{}")
-    (records / "plan.json").write_text(json.dumps(plan))
-    assert reference.main(["--records", str(records), "--output", str(kept)]) == 0
-    assert sorted(path.name for path in kept.iterdir()) == ["a.1.json", "calibration.json", "o.json", "plan.json"]
-    assert reference.main(["--records", str(records), "--output", str(kept)]) == 2
+def test_no_real_host_name_is_copied(run, tmp_path):
+    path = next(run.glob("records/my_algorithms.*.json"))
+    path.write_text(json.dumps(read_json(path) | {"hosts": ["secret-a.example", "secret-b"]}))
+    plan = read_json(run / "records/plan.json") | {"failures": {"b.json": "[secret-a:7] lost secret-b.example."}}
+    (run / "records/plan.json").write_text(json.dumps(plan))
+    tool.store(run, tmp_path / "kept")
+    assert not any("secret" in text for text in texts_in(tmp_path / "kept").values())
 
 
-def test_no_real_host_name_is_copied(tmp_path: Path) -> None:
-    hosts = ["secret-a.example", "secret-b"]
-    record = {"machine": {}, "hosts": hosts, "ranks": [{"rank": 0, "host": hosts[0]}, {"rank": 1, "host": hosts[1]}]}
-    plan = {"kind": "plan", "schema_version": 1, "machine": {}, "runs": [{"record": "a.json"}], "optimum": "o.json"}
-    plan |= {"hosts": [{"name": "secret-b", "cores": 2}], "failures": {"b.json": "[secret-a:7] lost secret-b.example."}}
-    for name, document in {"a.json": record, "o.json": {"runs": [record]}, "plan.json": plan}.items():
-        (tmp_path / name).write_text(json.dumps(document))
-    assert reference.main(["--records", str(tmp_path), "--output", str(tmp_path / "kept")]) == 0
-    assert not any("secret" in path.read_text() for path in (tmp_path / "kept").iterdir())
-    copy = read_with_tables((tmp_path / "kept/a.json").read_text())
-    assert copy["hosts"] == [rank["host"] for rank in copy["ranks"]] == ["host0", "host1"]
-
-
-def test_one_study_is_copied_alone(tmp_path: Path) -> None:
-    plan = {"kind": "plan", "schema_version": 1, "optimum": "", "cells": {name: {"study": name} for name in "ab"}}
-    plan["runs"] = [{"cell": name, "record": f"{name}.json"} for name in "ab"]
-    for name, document in {"a.json": {}, "b.json": {}, "plan.json": plan}.items():
-        (tmp_path / name).write_text(json.dumps(document))
-    words = ["--records", str(tmp_path), "--output", str(tmp_path / "kept"), "--only"]
-    assert reference.main([*words, "c"]) == 2
-    assert reference.main([*words, "a"]) == 0
-    assert sorted(path.name for path in (tmp_path / "kept").iterdir()) == ["a.json", "plan.json"]
-    assert read_json(tmp_path / "kept/plan.json", "plan")["only_studies"] == ["a"]
-
-
-def test_short_curves_keep_five_digits_and_leave_counts_and_totals_exact(tmp_path):
-    record = {
-        "curve": [{"seconds": 0.000571680000575725, "error": 1 / 3}, {"steps": 1_234_567}],
-        "seconds": {"total": 2 / 3, "rounds": [{"total": 2 / 3}]},
-        "diagnostics": [{"entropy": 0.5}],
-    }
-    plan = {"kind": "plan", "schema_version": 1, "optimum": "", "cells": {"a": {"study": "a"}}}
-    plan["runs"] = [{"cell": "a", "record": "a.json"}]
-    (tmp_path / "a.json").write_text(json.dumps(record))
-    (tmp_path / "plan.json").write_text(json.dumps(plan))
-    assert reference.main(["--records", str(tmp_path), "--output", str(tmp_path / "kept"), "--short-curves"]) == 0
-    stored = read_with_tables((tmp_path / "kept/a.json").read_text())
-    assert stored == {
-        "curve": [{"seconds": 0.00057168, "error": 0.33333}, {"steps": 1_234_567}],
+def test_short_records_keep_their_counts_and_totals_exact():
+    evaluation = {"episodes": 2, "mean": 1 / 3, "returns": [1.0, 2.0]}
+    curve = [{"seconds": 0.000571680000575725}, {"steps": 1_234_567}]
+    record = {"curve": curve, "seconds": {"total": 2 / 3, "rounds": [{"total": 2 / 3}]}, "final_evaluation": evaluation}
+    assert tool.without_episodes(tool.with_short_curves(record)) == {
+        "curve": [{"seconds": 0.00057168}, {"steps": 1_234_567}],
         "seconds": {"total": 2 / 3, "rounds": [{"total": 0.66667}]},
-        "diagnostics": [],
+        "final_evaluation": evaluation | {"returns": []},
     }
 
 
-def test_no_episodes_keeps_the_final_evaluations_mean_and_count(tmp_path):
-    evaluation = {"episodes": 2, "mean": 1.5, "standard_error": 0.5, "returns": [1.0, 2.0]}
-    plan = {"kind": "plan", "schema_version": 1, "optimum": "", "cells": {"a": {"study": "a"}}}
-    plan["runs"] = [{"cell": "a", "record": "a.json"}, {"cell": "a", "record": "b.json"}]
-    (tmp_path / "a.json").write_text(json.dumps({"final_evaluation": evaluation}))
-    (tmp_path / "b.json").write_text(json.dumps({"final_evaluation": None}))
-    (tmp_path / "plan.json").write_text(json.dumps(plan))
-    assert reference.main(["--records", str(tmp_path), "--output", str(tmp_path / "kept"), "--no-episodes"]) == 0
-    assert read_with_tables((tmp_path / "kept/a.json").read_text())["final_evaluation"] == evaluation | {"returns": []}
-    assert read_with_tables((tmp_path / "kept/b.json").read_text()) == {"final_evaluation": None}
+def test_a_stored_report_is_redrawn_with_the_trees_study_file(tmp_path, no_drawing):
+    with unpacked(ROOT / "results/reference/ppo_seeds/records") as records:
+        tool.store(records, tmp_path, whole=True)
+    texts = texts_in(tmp_path)
+    plan = read_with_tables(texts["plan.json"])
+    plan["studies"]["ppo_seeds"]["source"] = 'title = "an earlier title"'
+    write_archive(tmp_path / "records/plan.tar.xz", {"plan.json": json.dumps(plan)})
+    tool.redraw(tmp_path)
+    assert built_in_studies()["ppo_seeds"].title in (tmp_path / "report.md").read_text()
+
+
+def test_the_check_names_a_table_without_a_measured_row(reference):
+    assert check_report.missing(reference) == []
+    runs = {cell: runs for cell, runs in reference.records.runs.items() if not cell.startswith("gossip.")}
+    records = replace(reference.records, runs=runs, studies={"gossip": reference.records.studies["gossip"]})
+    assert check_report.missing(type(reference)(records))

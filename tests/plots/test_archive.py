@@ -7,8 +7,8 @@ from prl.study.planning.study import load_studies
 from prl.study.running.freshness import RecordError
 
 
-def test_the_reference_opens_whole_under_its_released_path(reference_records):
-    records = reference_records
+def test_the_reference_opens_whole(reference):
+    records = reference.records
     on_request = {study.name for study in load_studies() if "default" in study.on_request_in}
     planned = [run for run in records.plan["runs"] if records.study_of(run["cell"]) not in on_request]
     assert sum(map(len, records.runs.values())) == len(planned) > 0
