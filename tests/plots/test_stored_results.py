@@ -129,7 +129,8 @@ def test_a_new_run_keeps_what_it_has_not_replaced(earlier_design, study):
     records = earlier_design / "records"
     files = set(records.iterdir())
     released = rows_in(earlier_design)
-    cells = {f"{study}.new-serial": {"study": study, "group": "new", "options": {}, "collect": "serial"}}
+    serial = read_json(records / "plan.json")["cells"]["algorithms.a2c-serial"]
+    cells = {f"{study}.new-serial": serial | {"name": f"{study}.new-serial", "study": study, "group": "new"}}
     runs = [{"cell": f"{study}.new-serial", "replicate": 1, "record": "new.json", "command": ""}]
     for _ in range(2):
         plan = new_plan(earlier_design, cells, runs)

@@ -57,7 +57,10 @@ def _study(plan: Plan, name: str) -> Study:
     if not re.fullmatch(r"[\w-]+", name):
         raise ValueError(f"plan.json: {name!r} cannot be a study's name, since files are named after it")
     if entry.get("retired"):
-        return _retired_study(plan, name)
+        try:
+            return _retired_study(plan, name)
+        except (KeyError, TypeError) as error:
+            raise ValueError(f"plan.json: a configuration of the study {name} is damaged ({error!r})") from error
     source = entry.get("source", "")
     if entry.get("built_in"):
         return stored_study(name, source, outside=False)

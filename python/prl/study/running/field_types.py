@@ -1,20 +1,23 @@
 """The types of the fields that the report reads, in each kind of record.
 
-A shape is a tuple of types, a list that holds the shape of all elements, or a dict of shapes by field. The field "*"
-stands for all others, and one that ends in "?" may be null. A field may be absent, as it is in earlier releases.
+A shape is a type, a list that holds the shape of all elements, or a dict of shapes by field. The single field "*" stands
+for all fields, and one that ends in "?" may be null. A field may be absent, and unknown ones are ignored.
 """
 
 from __future__ import annotations
 
 import json
 import math
-from typing import Any
+from functools import cache
+from types import GenericAlias
+from typing import TYPE_CHECKING, Annotated, Any
 
-_NUMBER = (int, float)
-_TEXT = (str,)
-_FLAG = (bool,)
-_SETTING = (int, float, str, bool, list)
-_NAMES: dict[tuple[type, ...], str] = {_NUMBER: "a number", _TEXT: "text", _FLAG: "true or false", _SETTING: "a value"}
+if TYPE_CHECKING:
+    from pydantic import TypeAdapter
+
+_NUMBER = float
+_TEXT = str
+_FLAG = bool
 _MOST_CHARACTERS = 40
 
 
@@ -47,7 +50,7 @@ _CONFIGURATION = _fields(
     "local_updates agree_every lag queue_depth threads_per_worker learner_threads slow_factor slow_worker? "
     "solved_return? cut_stragglers? max_lag? epochs minibatch",
     "algorithm environment preset collect inference agreement schedule graph codec step_cost reset_cost",
-    hyperparameters=_HYPERPARAMETERS | {"*": _SETTING},
+    hyperparameters=_HYPERPARAMETERS,
     evaluation=_fields("every_rounds episodes final_episodes look_every stop_at_error", "action"),
     cost_rounds=[_NUMBER],
 )
@@ -161,41 +164,45 @@ _SHAPES: dict[str, dict[str, Any]] = {
 }
 
 
-def _unexpected(value: Any, expected: str) -> str:
-    return f" is {json.dumps(value)[:_MOST_CHARACTERS]}, expected {expected}"
+def _type_of(shape: Any) -> Any:
+    # pydantic is imported late, since the programs that only write a record import this module too.
+    from pydantic import Field
+    from typing_extensions import TypedDict
+
+    if shape is _NUMBER:
+        return Annotated[float, Field(ge=-math.inf)]  # which is false of NaN
+    if isinstance(shape, list):
+        return GenericAlias(list, _type_of(shape[0]))
+    if not isinstance(shape, dict):
+        return shape
+    if "*" in shape:
+        return GenericAlias(dict, (str, _type_of(shape["*"])))
+    types = {}
+    for name, member in shape.items():
+        types[name.removesuffix("?")] = _type_of(member) | None if name.endswith("?") else _type_of(member)
+    return TypedDict("Fields", types, total=False)  # type: ignore[operator]
 
 
-def _fault(value: Any, shape: Any) -> str:
-    if type(shape) is tuple:
-        if type(value) not in shape or (type(value) is float and math.isnan(value)):
-            return _unexpected(value, _NAMES[shape])
-    elif type(value) is not type(shape):
-        return _unexpected(value, "a list" if type(shape) is list else "an object")
-    elif type(shape) is list:
-        for index, element in enumerate(value):
-            if fault := _fault(element, shape[0]):
-                return f"[{index}]{fault}"
-    elif shape:
-        others = shape.get("*")
-        for name, member in value.items():
-            expected = shape.get(name, others)
-            # A whole run has millions of numbers, and a call for each would take seconds.
-            if expected is _NUMBER and type(member) in _NUMBER and not math.isnan(member):
-                continue
-            if expected is None and member is not None:
-                expected = shape.get(f"{name}?")
-            if expected is not None and (fault := _fault(member, expected)):
-                return f".{name}{fault}"
-    return ""
+@cache
+def _adapter(kind: str) -> TypeAdapter[Any]:
+    from pydantic import TypeAdapter
+
+    return TypeAdapter(_type_of(_ANY_KIND | _SHAPES.get(kind, {})))
 
 
 def wrong_field(record: dict[str, Any], kind: str) -> str:
-    """The first field of a wrong type, with what it is and should be; empty if there is none."""
-    if fault := _fault(record, _ANY_KIND | _SHAPES.get(kind, {})):
-        return fault.removeprefix(".")
+    """The first field of a wrong type with its value, or '' if there is none."""
+    from pydantic import ValidationError
+
+    try:
+        _adapter(kind).validate_python(record, strict=True)
+    except ValidationError as error:
+        fault = error.errors()[0]
+        return f"{'.'.join(map(str, fault['loc']))} cannot be {json.dumps(fault['input'])[:_MOST_CHARACTERS]}"
     # The report divides by these fields. Tabular runs that sample a fixed pool make updates, but no steps.
     speed = "updates_per_second" if "updates_per_second" in record else "steps_per_second"
     for name in (speed, "wall_seconds"):
-        if isinstance(record.get(name), _NUMBER) and not record.get("interrupted") and not 0 < record[name] < math.inf:
-            return name + _unexpected(record[name], "a number above 0")
+        value = record.get(name)
+        if isinstance(value, int | float) and not record.get("interrupted") and not 0 < value < math.inf:
+            return f"{name} is {value}, and must be above 0"
     return ""
