@@ -1,6 +1,6 @@
 """The usual causes of a slow script. Each has a criterion, the share of the time that it costs, and a next step.
 
-One criterion was adjusted on the planted script `own code` of benchmarks.diagnosis, so that script is no independent
+One criterion was adjusted on the planted script `own code` of tests/quality/diagnosis, so that script is no independent
 test of them.
 """
 

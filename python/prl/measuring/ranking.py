@@ -1,4 +1,4 @@
-"""The one rule for the fastest mode, which `prl advise`, `make modes` and all reports use.
+"""The one rule for the fastest mode, which `prl advise` and all reports use.
 
 Every two modes, the baseline among them, are compared in their own pairs (victory.py). The intervals are widened for
 the number of rivals, so that the modes which nobody beats include the truly fastest one (subset selection; Gupta,
