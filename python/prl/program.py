@@ -6,9 +6,8 @@ import os
 import sys
 
 from prl.errors import Error
-from prl.executable import become, checked_program, interpreter, program, variables
+from prl.executable import become, checked_program, variables
 
-__all__ = ["become", "checked_program", "interpreter", "main", "program", "variables"]
 _PYTHON_COMMANDS = ("advise", "diagnose", "plot", "export", "reproduce", "report", "difference", "bench")
 
 

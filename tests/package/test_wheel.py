@@ -134,10 +134,8 @@ def test_it_finds_a_torch_that_is_installed_elsewhere(call, tmp_path):
 def test_it_reproduces_and_reports_what_it_could_not_run(call, tmp_path):
     (tmp_path / "experiments").mkdir()
     (tmp_path / "experiments" / "__init__.py").write_text("raise SystemExit('the folder of the user')")
-    call(
-        "prl", "reproduce", "--profile", "smoke", "--only", "future_work.sac,real_workloads.cheetah", "--output", "out"
-    )
-    assert "[mujoco]" in (tmp_path / "out/studies/real_workloads.md").read_text().replace("\\", "")
+    call("prl", "reproduce", "--profile", "smoke", "--only", "future_work.sac,stopwatch.cheetah", "--output", "out")
+    assert "[mujoco]" in (tmp_path / "out/records/plan.json").read_text()
     first = (tmp_path / "out/studies/future_work.md").read_bytes()
     (tmp_path / "out/studies/future_work.md").unlink()
     call("prl", "report", "--output", "out")
@@ -157,9 +155,8 @@ def test_it_times_whole_rounds_and_says_where_the_other_benchmarks_are(call, tmp
 def test_it_plans_the_quick_profile_and_has_its_digests_and_its_reference(call, installed):
     assert "workers.grid_sac-serial" in call("prl", "reproduce", "--profile", "quick", "--dry-run").stdout
     (suite,) = installed.parent.glob("lib/*/site-packages/prl/_native/lib")
-    script = "from plots.pages.quick import REFERENCE; from prl.study.running.expected_digests import FILE"
-    call("python", "-c", f"{script}; assert REFERENCE.is_file() and FILE.is_file()", PYTHONPATH=str(suite))
-    assert (suite / "results/reference/verdicts_by_cpu.csv").is_file()
+    call("python", "-c", "from prl.study.running.expected_digests import FILE; assert FILE.is_file()")
+    call("prl", "report", str(suite / "results/machines/amd-epyc-avx-512-2-cores.tar.xz"), "--output", "quick")
 
 
 def test_it_runs_a_study_of_the_user(call, tmp_path):

@@ -115,10 +115,6 @@ class _Page:
     def _cell(self, cell: object) -> str:
         return str(self.link(cell.text, cell.page, cell.heading) if isinstance(cell, Link) else _printed(cell))
 
-    def _add(self, path: str, text: str) -> None:
-        if self.files.setdefault(path, text.encode()) != text.encode():
-            raise ValueError(f"two different tables would be written to {path}: give one another id")
-
     def save(self, item: Table | Figure | None) -> Markup:
         """Writes the files of a table or a figure, without showing it."""
         if not (self._has_files and item):
@@ -129,11 +125,14 @@ class _Page:
             return Markup()
         folder = item.folder or self._folder
         name = re.sub(r"[^\w.-]", "_", item.id)
-        self._add(f"tables/{folder}/{name}.csv", table_csv(item))
-        if self._latex:
+        path = f"tables/{folder}/{name}"
+        content = table_csv(item).encode()
+        if self.files.setdefault(f"{path}.csv", content) != content:
+            raise ValueError(f"two different tables would be written to {path}.csv: give one another id")
+        if self._latex and f"{path}.tex" not in self.files:
             # A paper shows the table without its page, so the caption repeats the page's warning.
             title = ". ".join(filter(None, [item.title, self._warning]))
-            self._add(f"tables/{folder}/{name}.tex", table_latex(replace(item, title=title), f"{folder}:{name}"))
+            self.files[f"{path}.tex"] = table_latex(replace(item, title=title), f"{folder}:{name}").encode()
         return Markup()
 
     def show(self, item: Table | Figure | None, caller: Caller | None = None) -> Markup:

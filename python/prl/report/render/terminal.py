@@ -80,16 +80,29 @@ def _block(node: SyntaxTreeNode, width: int) -> str:
     return _wrapped(_text(node), width)
 
 
+def _is_title(node: SyntaxTreeNode) -> bool:
+    """Whether the block is a paragraph that is bold as a whole."""
+    parts = [part for inline in node.children for part in inline.children if part.type != "text" or part.content]
+    return node.type == "paragraph" and [part.type for part in parts] == ["strong"]
+
+
 def terminal_text(markdown: str, width: int = WIDTH) -> str:
+    """A note that follows several tables is printed only once."""
     written = ""
     open_folds = 0
-    previous = None
+    notes = set()
+    previous = SyntaxTreeNode()
     for node in SyntaxTreeNode(parser().parse(markdown)).children:
         open_folds += (node.type == "fold_open") - (node.type == "fold_close")
         if open_folds or not (text := _block(node, width)):
             continue
+        if previous.type == "table" and node.type == "paragraph" and not _is_title(node):
+            if text in notes:
+                continue
+            notes.add(text)
         # A table stays with its title, and a command with the sentence that introduces it.
-        is_attached = node.type in ("table", "fence") and previous == "paragraph"
-        written += ("\n" if is_attached else "\n\n") + text
-        previous = node.type
+        follows_title = node.type == "table" and _is_title(previous)
+        follows_sentence = node.type == "fence" and previous.type == "paragraph"
+        written += ("\n" if follows_title or follows_sentence else "\n\n") + text
+        previous = node
     return written.strip("\n").replace(_GLUE, " ")
