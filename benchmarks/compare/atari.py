@@ -19,7 +19,6 @@ from prl.report.numbers import size
 
 TITLE = "Pong, 8 environments: steps/s of stepping alone and of PPO with preset atari, and PPO's peak memory"
 PEERS = ("ale-py", "Stable-Baselines3")
-ELSEWHERE: dict[str, str] = {}
 
 _PONG = "ALE/Pong-v5"
 

@@ -19,7 +19,6 @@ from prl.launcher import OUTPUT
 
 TITLE = "The fastest peers: steps/s of whole rounds, and images/s of a gradient"
 PEERS = ("Rejax", "RLtools", "SBX", "Sample Factory", "PyTorch")
-ELSEWHERE: dict[str, str] = {}
 
 _SHARDED = "--collect threads --workers 2 --agreement all-reduce"
 _BY_NETWORK = "--collect threads --workers 2 --learner-threads 2 --shards 1"

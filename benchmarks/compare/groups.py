@@ -47,9 +47,6 @@ class Group(Protocol):
     @property
     def PEERS(self) -> tuple[str, ...]: ...  # noqa: N802
 
-    @property
-    def ELSEWHERE(self) -> dict[str, str]: ...  # noqa: N802
-
     def entrants(self, setting: Setting, peer: str, index: int) -> list[Entrant]:
         """Of the pass `index`, from 0: the suite's own and the peer's."""
 
@@ -140,5 +137,6 @@ def read_measured(name: str, output: Path) -> Measured:
         taken = [Taken(**entrant) for entrant in document["entrants"]]
         peers.append(PeerRun(peer, taken, document))
         lines += group.judge(taken, peer)
-    lines += [missing("", peer, reason) for peer, reason in group.ELSEWHERE.items()]
+    if group is stepping:
+        lines += [missing("", peer, reason) for peer, reason in stepping.ELSEWHERE.items()]
     return Measured(name, group.TITLE, peers, lines)

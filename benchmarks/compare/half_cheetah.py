@@ -16,7 +16,6 @@ from benchmarks.compare.setting import Setting
 
 TITLE = "PPO on HalfCheetah-v5 with CleanRL's settings, 8 environments, steps/s"
 PEERS = ("Stable-Baselines3",)
-ELSEWHERE: dict[str, str] = {}
 
 _ENVIRONMENT = "HalfCheetah-v5"
 _OWN_VARIANTS = (

@@ -16,7 +16,6 @@ from prl.interleave import Sample
 
 TITLE = "PPO with document D4's settings, steps/s"
 PEERS = ("Stable-Baselines3", "CleanRL", "RLlib", "TorchRL")
-ELSEWHERE: dict[str, str] = {}
 _ENVIRONMENT = "Pendulum-v1"
 
 

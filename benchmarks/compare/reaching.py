@@ -11,7 +11,7 @@ those that do stands beside the figure.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from statistics import median
 
 from benchmarks.compare.entrants import OURS, Entrant, Taken, of, peer_entrant, training_entrant
@@ -54,7 +54,6 @@ class Reaching:
 
     environment: str
     PEERS: tuple[str, ...] = ("Stable-Baselines3", "CleanRL", "RLlib", "TorchRL")
-    ELSEWHERE: dict[str, str] = field(default_factory=dict)
 
     @property
     def TITLE(self) -> str:  # noqa: N802

@@ -14,7 +14,6 @@ from benchmarks.peers.training import EVALUATION_EPISODES, GOALS, SAC_EVALUATION
 
 TITLE = "SAC on Pendulum-v1 and TRPO on HalfCheetah-v5: steps/s with preset zoo, and SAC with preset fast to -200"
 PEERS = ("Stable-Baselines3",)
-ELSEWHERE: dict[str, str] = {}
 
 _PENDULUM, _CHEETAH, _FAST = "Pendulum-v1", "HalfCheetah-v5", "SAC fast"
 _SAC = "--algorithm sac --preset zoo --learning-starts 0 --steps-per-round 128 --warmup-rounds 1 --rounds 2"

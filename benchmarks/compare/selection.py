@@ -17,7 +17,6 @@ from benchmarks.compare.entrants import Entrant, peer_entrant
 from benchmarks.compare.setting import Setting
 
 TITLE = "A selection to choose a library by: steps/s, and images/s of a gradient"
-ELSEWHERE: dict[str, str] = {}
 
 
 @dataclass(frozen=True)

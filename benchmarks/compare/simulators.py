@@ -21,7 +21,6 @@ from prl.launcher import OUTPUT
 
 TITLE = "Real simulators alone, 8 environments, steps/s"
 PEERS = ("EnvPool", "Gymnasium")
-ELSEWHERE: dict[str, str] = {}
 
 _BARE = "bare mj_step"
 _WORKS = {"EnvPool": ("HalfCheetah-v5",), "Gymnasium": ("gym:HalfCheetah-v5", "gym:LunarLander-v3")}

@@ -12,7 +12,6 @@ from prl.modes import TABULAR
 
 TITLE = "Q-learning and SARSA on Gymnasium's Taxi: steps/s"
 PEERS = ("bettermdptools",)
-ELSEWHERE: dict[str, str] = {}
 
 _ENVIRONMENT = "Taxi-v4"
 # The peer has these schedules too, and knows no action masks.

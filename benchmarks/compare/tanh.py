@@ -8,7 +8,6 @@ from benchmarks.compare.setting import Setting
 
 TITLE = "The fastest peer with tanh networks: steps/s of whole rounds"
 PEERS = ("Rejax",)
-ELSEWHERE: dict[str, str] = {}
 
 _WORK = fastest.Ppo("Pendulum-v1", 1024, (1,), activation="tanh")
 

@@ -17,7 +17,6 @@ from benchmarks.compare.setting import Setting
 
 TITLE = "PPO with the same PyTorch module on both sides, steps/s"
 PEERS = ("Stable-Baselines3",)
-ELSEWHERE: dict[str, str] = {}
 
 _EXAMPLE = Path(__file__).resolve().parents[2] / "examples" / "my_net.py"
 _FACTORIES = {"MLP 256x256": "mlp", "transformer": "make"}

@@ -7,8 +7,9 @@ import argparse
 import ale_py
 import gymnasium
 
-from benchmarks.peers.command_line import Document, Work, run_peer
+from benchmarks.peers.command_line import Work, run_peer
 from benchmarks.peers.stepping import random_actions, time_stepping
+from experiments.subjects.launch import Document
 
 
 def step(arguments: argparse.Namespace) -> Document:

@@ -10,8 +10,9 @@ from typing import Any
 import gymnasium
 from bettermdptools.algorithms.rl import RL
 
-from benchmarks.peers.command_line import Document, Work, run_peer
+from benchmarks.peers.command_line import Work, run_peer
 from benchmarks.peers.training import CountedRounds
+from experiments.subjects.launch import Document
 
 # The library trains for a number of episodes, and keeps a copy of the table after each. These outlast a measurement.
 EPISODES = 200_000

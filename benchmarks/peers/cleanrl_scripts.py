@@ -22,7 +22,8 @@ sys.path += map(str, Path(sys.prefix).parent.glob("lib/python3*/site-packages"))
 import numpy  # noqa: E402
 import torch  # noqa: E402
 
-from benchmarks.peers.command_line import Document, Work, run_peer  # noqa: E402
+from benchmarks.peers.command_line import Work, run_peer  # noqa: E402
+from experiments.subjects.launch import Document
 from benchmarks.peers.evaluation import Evaluation  # noqa: E402
 from benchmarks.peers.fast_preset import ADJUSTED, FAST, FastPreset  # noqa: E402
 from benchmarks.peers.training import GOALS, STEPS_PER_ROUND, CountedRounds, Search  # noqa: E402

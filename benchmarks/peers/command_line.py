@@ -20,8 +20,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from benchmarks.peers.training import GOALS, PUBLISHED, SIMULATORS, CountedRounds
-from experiments.subjects.launch import Document as Document
-from experiments.subjects.launch import run_subject
+from experiments.subjects.launch import Document, run_subject
 from prl.measuring import turns
 
 

@@ -10,7 +10,8 @@ from typing import Any
 import envpool
 import numpy
 
-from benchmarks.peers.command_line import Document, Work, run_peer
+from benchmarks.peers.command_line import Work, run_peer
+from experiments.subjects.launch import Document
 from benchmarks.peers.stepping import random_actions, step_in_rounds, time_stepping
 
 # With `--form async`, the threads step one half of the environments while Python handles the other.

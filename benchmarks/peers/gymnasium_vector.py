@@ -11,7 +11,8 @@ from contextlib import closing
 
 import gymnasium
 
-from benchmarks.peers.command_line import Document, Work, run_peer
+from benchmarks.peers.command_line import Work, run_peer
+from experiments.subjects.launch import Document
 from benchmarks.peers.stepping import random_actions, step_in_rounds, time_stepping
 
 

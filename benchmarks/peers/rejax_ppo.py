@@ -7,10 +7,11 @@ import argparse
 import jax
 from rejax import PPO
 
-from benchmarks.peers.command_line import Document, Work, run_peer
+from benchmarks.peers.command_line import Work, run_peer
 from benchmarks.peers.equal_ppo import BATCHES, EPOCHS, HIDDEN
 from benchmarks.peers.jax_cache import keep_compiled_programs
 from benchmarks.peers.training import CountedRounds
+from experiments.subjects.launch import Document
 
 # One call takes this many steps, so that Python's share of the time is negligible.
 STEPS_OF_A_CALL = 65_536

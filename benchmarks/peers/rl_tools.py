@@ -10,9 +10,10 @@ from pathlib import Path
 import rltools
 import scipy_openblas32
 
-from benchmarks.peers.command_line import Document, Work, run_peer
+from benchmarks.peers.command_line import Work, run_peer
 from benchmarks.peers.equal_ppo import BATCHES, EPOCHS
 from benchmarks.peers.training import CountedRounds
+from experiments.subjects.launch import Document
 
 ROUNDS_AT_ONCE = 32
 _ENVIRONMENT = """#include <rl_tools/rl/environments/pendulum/operations_cpu.h>

@@ -11,7 +11,7 @@ from stable_baselines3 import SAC
 from stable_baselines3.common.env_util import make_vec_env
 from stable_baselines3.common.vec_env import VecNormalize
 
-from benchmarks.peers.command_line import Document, Work
+from benchmarks.peers.command_line import Work
 from benchmarks.peers.evaluation import Evaluation
 from benchmarks.peers.training import (
     GOALS,
@@ -22,6 +22,7 @@ from benchmarks.peers.training import (
     Goal,
     Search,
 )
+from experiments.subjects.launch import Document
 
 
 def _time_rounds(model: Any, steps: int, arguments: argparse.Namespace) -> Document:

@@ -20,9 +20,10 @@ from sample_factory.cfg.arguments import parse_full_cfg, parse_sf_args
 from sample_factory.envs.env_utils import register_env
 from sample_factory.train import make_runner
 
-from benchmarks.peers.command_line import Document, Work, run_peer
+from benchmarks.peers.command_line import Work, run_peer
 from benchmarks.peers.equal_ppo import BATCHES, EPOCHS, HIDDEN
 from benchmarks.peers.training import CountedRounds
+from experiments.subjects.launch import Document
 
 
 class RoundEnds(AlgoObserver):  # type: ignore[misc]

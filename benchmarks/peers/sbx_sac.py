@@ -7,9 +7,10 @@ import argparse
 import jax
 from sbx import SAC
 
-from benchmarks.peers.command_line import Document, Work, run_peer
+from benchmarks.peers.command_line import Work, run_peer
 from benchmarks.peers.jax_cache import keep_compiled_programs
 from benchmarks.peers.training import CountedRounds
+from experiments.subjects.launch import Document
 
 STEPS = 128
 # SBX compiles this many updates into one call.

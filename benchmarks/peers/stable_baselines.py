@@ -1,8 +1,7 @@
 """Stable-Baselines3: PPO on its DummyVecEnv, on the processor (command_line.py has the usage).
 
-D4's network is a trunk that policy and value share, which Stable-Baselines3 builds as an extractor of features; `--form
-separate` gives the two networks of 256x256 of our preset sb3 instead. What else the settings are is the library's
-defaults. `reach --published` has the settings of RL Baselines3 Zoo for PPO (hyperparams/ppo.yml).
+D4's network is a trunk that policy and value share, which Stable-Baselines3 builds as an extractor of features.
+The other settings are the library's defaults. `reach --published` has the settings of RL Baselines3 Zoo for PPO (hyperparams/ppo.yml).
 """
 
 from __future__ import annotations
@@ -19,7 +18,8 @@ from stable_baselines3.common.torch_layers import BaseFeaturesExtractor
 from stable_baselines3.common.vec_env import DummyVecEnv, SubprocVecEnv, VecFrameStack, VecNormalize
 
 from benchmarks.peers import sac_trpo
-from benchmarks.peers.command_line import Document, Work, run_peer
+from benchmarks.peers.command_line import Work, run_peer
+from experiments.subjects.launch import Document
 from benchmarks.peers.evaluation import Evaluation
 from benchmarks.peers.fast_preset import FAST, FastPreset
 from benchmarks.peers.stepping import random_actions, time_stepping
@@ -53,12 +53,6 @@ class ExampleBody(BaseFeaturesExtractor):
 
     def forward(self, observations: torch.Tensor) -> torch.Tensor:
         return self.body(observations)
-
-
-_NETWORKS: dict[str, dict[str, Any]] = {
-    "": {"features_extractor_class": SharedTrunk, "net_arch": []},
-    "separate": {"net_arch": [_WIDTH, _WIDTH]},
-}
 
 
 class SearchCallback(BaseCallback):
@@ -105,7 +99,7 @@ def train(arguments: argparse.Namespace) -> Document:
         gamma=0.99,
         gae_lambda=0.95,
         clip_range=0.2,
-        policy_kwargs=_NETWORKS[arguments.form],
+        policy_kwargs={"features_extractor_class": SharedTrunk, "net_arch": []},
         device="cpu",
         seed=arguments.seed,
     )

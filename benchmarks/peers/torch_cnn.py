@@ -11,8 +11,9 @@ from collections.abc import Callable
 import torch
 from torch import nn
 
-from benchmarks.peers.command_line import Document, Work, run_peer
+from benchmarks.peers.command_line import Work, run_peer
 from benchmarks.peers.training import CountedRounds
+from experiments.subjects.launch import Document
 
 BATCH = 256
 OUTPUTS = 6 + 1  # Pong's actions, and the value

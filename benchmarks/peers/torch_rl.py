@@ -20,7 +20,8 @@ from torchrl.modules import MLP, ActorValueOperator, IndependentNormal, Probabil
 from torchrl.objectives import ClipPPOLoss
 from torchrl.objectives.value import GAE
 
-from benchmarks.peers.command_line import Document, Work, run_peer
+from benchmarks.peers.command_line import Work, run_peer
+from experiments.subjects.launch import Document
 from benchmarks.peers.evaluation import Evaluation
 from benchmarks.peers.fast_preset import FAST, HIDDEN_GAIN, POLICY_GAIN, VALUE_GAIN, FastPreset
 from benchmarks.peers.stepping import time_stepping

@@ -21,14 +21,13 @@ import sys
 import traceback
 from pathlib import Path
 
-from prl.launcher import BenchmarkError
 from benchmarks.regress.batches import LOOKS, MeasureSetting
 from benchmarks.regress.building import BuildSetting
 from benchmarks.regress.check import FailedRowsError, Request, check_counts, declare_counts, run_check
 from benchmarks.regress.decision import LEAST_ROUNDS
 from benchmarks.regress.intended import parse_acceptance
 from benchmarks.regress.revisions import ROOT, forget_hook_variables
-from prl.launcher import stop_by_signals
+from prl.launcher import BenchmarkError, stop_by_signals
 from prl.own_files import ForeignFileError
 
 GREEN, RED, FAILED, STOPPED = 0, 1, 2, 130

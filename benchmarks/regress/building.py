@@ -12,8 +12,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from prl.launcher import BenchmarkError
 from benchmarks.regress.revisions import ROOT, short_commit
+from prl.launcher import BenchmarkError
 
 PRESET = "release"
 FOLDER = ROOT / "build" / "regress"  # worktrees and logs

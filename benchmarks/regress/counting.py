@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 
-from prl.launcher import BenchmarkError
 from benchmarks.regress.building import Side
 from benchmarks.regress.loop_counts import count_loops, count_rank_loops
 from benchmarks.regress.run_counts import CELLS, count_run, count_runs
+from prl.launcher import BenchmarkError
 
 
 @dataclass

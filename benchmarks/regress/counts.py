@@ -17,9 +17,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from prl.launcher import BenchmarkError
 from benchmarks.regress.loop_counts import MOST_ALLOCATIONS
 from benchmarks.regress.verdicts import FASTER, GONE, NEW, NOT_SLOWER, SLOWER, Finding
+from prl.launcher import BenchmarkError
 from prl.study.running.freshness import write_json
 
 EXPECTED = Path(__file__).with_name("counts.json")

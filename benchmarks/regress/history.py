@@ -25,8 +25,8 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from prl.launcher import BenchmarkError
 from benchmarks.regress.revisions import ROOT
+from prl.launcher import BenchmarkError
 from prl.study.running.freshness import write_whole
 
 SCHEMA_VERSION = 1

@@ -5,7 +5,7 @@ A round goes through all programs; of each, both sides run next to each other, s
 both along. Which goes first changes from round to round: what the first leaves behind (a warm cache, a raised clock)
 then helps both alike.
 
-Of the repetitions in a process the fastest counts (benchmarks/repetitions.py). What takes longer than the disturbances
+Of the repetitions in a process the fastest counts (prl/bench/results.py). What takes longer than the disturbances
 that they are for runs once: it has its share of them.
 """
 
@@ -18,14 +18,12 @@ from dataclasses import dataclass
 from itertools import groupby
 from typing import Any
 
-from prl.bench.programs import Benchmark, launches, run_launch
-from prl.launcher import BenchmarkError
 from benchmarks.regress.footprint import START_UP, start_up_seconds
 from benchmarks.regress.verdicts import FAILED, NEW, NOT_RUN, Finding
 from prl.bench.options import REPETITIONS
-from prl.bench.results import fastest
-from prl.bench.programs import repeated
-from prl.bench.results import SECONDS, short_name, was_not_run
+from prl.bench.programs import Benchmark, launches, repeated, run_launch
+from prl.bench.results import SECONDS, fastest, short_name, was_not_run
+from prl.launcher import BenchmarkError
 from prl.measuring.series import order_of_pass
 
 _TIMEOUT_SECONDS = 600.0

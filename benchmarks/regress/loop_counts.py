@@ -12,9 +12,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from prl.launcher import BenchmarkError
 from prl.bench.programs import mpirun
-from prl.launcher import one_host_environment
+from prl.launcher import BenchmarkError, one_host_environment
 
 # Of the counted loops; the suite allocates before it trains and never while it does.
 MOST_ALLOCATIONS = 0

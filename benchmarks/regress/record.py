@@ -9,11 +9,11 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
-from prl.launcher import BenchmarkError
 from benchmarks.regress.intended import Intention
 from benchmarks.regress.verdicts import NOT_RUN, NOT_SLOWER, SAME_CODE, Finding
-from prl.study.running.freshness import write_json
+from prl.launcher import BenchmarkError
 from prl.redaction import Redaction, rewritten
+from prl.study.running.freshness import write_json
 
 SCHEMA_VERSION = 2  # Version 1 has timings of every row, and none of the fields from `findings` on.
 KIND = "regression check"

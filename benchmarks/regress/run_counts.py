@@ -10,8 +10,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from prl.launcher import BenchmarkError
-from prl.launcher import OUTPUT, run_for_document
+from prl.launcher import OUTPUT, BenchmarkError, run_for_document
 
 _TIMEOUT_SECONDS = 120.0
 _SMALL = "--envs 8 --hidden 16,16 --progress none --seed 3"

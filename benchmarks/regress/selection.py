@@ -10,7 +10,7 @@ from benchmarks.regress.building import Side
 from benchmarks.regress.footprint import START_UP
 from benchmarks.regress.intended import REDEFINED, Intention, reason_for
 from benchmarks.regress.interleaving import Sides
-from benchmarks.regress.quick_set import QUICK_SET, TIMED_ROWS, is_timed
+from benchmarks.regress.quick_set import TIMED_ROWS, is_timed
 from benchmarks.regress.record import SavedBase
 from benchmarks.regress.verdicts import GONE, NEW, NOT_RUN, SAME_CODE, Finding
 from prl.bench.filters import matching, select
@@ -26,33 +26,11 @@ class Selection:
     left_out: tuple[Finding, ...] = ()  # every row that is not compared, the new ones too
 
 
-def chosen(everything: Sequence[Benchmark], pattern: str | None) -> list[Benchmark]:
-    """By a filter, or the quick set. Raises BenchmarkError, which lists what there is where nothing matches."""
-    if pattern is not None:
-        return select(list(everything), pattern)
-    quick = [b for b in everything if short_name(b.name) in QUICK_SET]
-    missing = [name for name in QUICK_SET if name not in {short_name(b.name) for b in quick}]
-    if missing:
-        raise BenchmarkError(
-            f"the quick set has names that no program has: {', '.join(missing)}; build all benchmarks, or mend "
-            "benchmarks/regress/quick_set.py"
-        )
-    return quick
-
-
-def _common(head: Sequence[Benchmark], base: Sequence[Benchmark]) -> Selection:
+def in_both(head: Sequence[Benchmark], base: Sequence[Benchmark]) -> Selection:
     by_name = {(b.program.name, short_name(b.name)): b for b in base}
     known = [b for b in head if (b.program.name, short_name(b.name)) in by_name]
     new = tuple(short_name(b.name) for b in head if b not in known)
     return Selection(Sides([by_name[b.program.name, short_name(b.name)] for b in known], known), new)
-
-
-def paired(head: Sequence[Benchmark], base: Sequence[Benchmark]) -> Selection:
-    """`base`: everything that the base has. Raises BenchmarkError where the two have nothing in common."""
-    selection = _common(head, base)
-    if not selection.sides.head:
-        raise BenchmarkError(f"the base has none of these benchmarks: {', '.join(selection.new)}")
-    return selection
 
 
 def against_record(head: Sequence[Benchmark], recorded: Sequence[str]) -> Selection:
@@ -109,15 +87,15 @@ def select_rows(
     untimed: Sequence[str] = ()
     if isinstance(base, SavedBase):
         before = [Benchmark(Path(), name) for name in base.seconds]
-        common = against_record(wanted, list(base.seconds)) if wanted else _common([], [])
+        common = against_record(wanted, list(base.seconds)) if wanted else in_both([], [])
         untimed = base.untimed
     else:
         before = [row for row in rows_of(base) if str(row.program.relative_to(base.build)) in built]
-        common = _common(wanted, before)
+        common = in_both(wanted, before)
     present = {short_name(row.name) for row in head}
     gone = _gone([row for row in before if short_name(row.name) not in present], pattern, base)
     if pattern is not None and not wanted and not gone:
-        chosen(head, pattern)  # Its error suggests the nearest names.
+        select(head, pattern)  # Its error suggests the nearest names.
     left_out = [Finding(name, GONE, "only the base has it") for name in gone]
     for name in common.new:
         if name in untimed:

@@ -53,11 +53,6 @@ def control_rows(prl: Path) -> list[Row]:
     return [Row(name, command, lambda record: {"rate": record["steps_per_second"]}) for name in control.NAMES]
 
 
-def control_speeds(samples: dict[str, list[Sample]]) -> list[list[float]]:
-    """Removes the control's rows from the samples and returns their speeds."""
-    return [[sample["rate"] for sample in samples.pop(name, [])] for name in control.NAMES]
-
-
 def _with_placement(take: Callable[[], Sample], cores: CoreDistance) -> Sample:
     before, sample = cores.look(), take()
     return {**sample, "cores": cores.document(before, cores.look(), 0)}

@@ -13,7 +13,7 @@ from benchmarks.compare.passes import launch_all
 from benchmarks.compare.setting import Setting
 from benchmarks.compare.time_limit import share_time
 from prl.core_distance import CoreDistance, Look
-from prl.interleave import Row
+from prl.interleave import Row, launch_interleaved
 
 
 @pytest.mark.parametrize("peer", selection.PEERS)
@@ -96,3 +96,12 @@ def test_the_speeds_have_the_ratio_of_the_speedup_and_a_choice_widens_its_interv
 
     (chosen,) = selection.judge([ours, theirs, taken_at("EnvPool", "slower", [5_000.0] * 15)], "EnvPool")
     assert chosen.ratio.value == line.ratio.value and chosen.ratio.low < line.ratio.low
+
+
+@pytest.mark.parametrize(("looks", "apart"), [("nnn", False), ("nna", True), ("nan", True)])
+def test_a_launch_with_displaced_cores_counts_and_says_so(looks: str, apart: bool) -> None:
+    seen = {"n": Look((100e-9,), (1.0,)), "a": Look((500e-9,), (1.0,))}
+    cores = CoreDistance(map(seen.get, looks).__next__)
+    cores.look()
+    (sample,) = launch_interleaved("made up", [ScriptedRow("a", [], dict, rates=iter([1.0]))], 1, cores)["a"]
+    assert sample["cores"]["apart"] == apart

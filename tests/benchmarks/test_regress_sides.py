@@ -12,23 +12,22 @@ from types import SimpleNamespace
 
 import pytest
 
-from prl.bench.programs import Benchmark, find_benchmarks
-from prl.launcher import BenchmarkError
 from benchmarks.regress import building
 from benchmarks.regress.__main__ import main, parse_arguments, request_of
-from benchmarks.regress.batches import Batches, MeasureSetting, run_batches
+from benchmarks.regress.batches import MeasureSetting, run_batches
 from benchmarks.regress.building import BuildSetting, Side, build_side
 from benchmarks.regress.check import check_machine, finish
 from benchmarks.regress.interleaving import Sides, launch, seconds_of, sides_in_turn
+from benchmarks.regress.outcome import Outcome
+from benchmarks.regress.record import Check, read_base, write_record
+from benchmarks.regress.revisions import ROOT, check_out, default_base, named_base, named_head
+from benchmarks.regress.selection import against_record, in_both
+from prl import machine_load
+from prl.bench.programs import Benchmark, find_benchmarks
+from prl.launcher import BenchmarkError
+from prl.machine_load import Load, parse_stat, speed_note
 from tests.quality.planted import PLANTS, planted_text
 from tests.quality.power import detection_rate
-from benchmarks.regress.record import Check, read_base, write_record
-from benchmarks.regress.outcome import Outcome
-from benchmarks.regress.report import summary
-from benchmarks.regress.revisions import ROOT, check_out, default_base, named_base, named_head
-from benchmarks.regress.selection import against_record, chosen, paired
-from prl import machine_load
-from prl.machine_load import Load, parse_stat, speed_note
 
 NAMES = ("returns/gae/1024", "returns/vtrace/1024")
 
@@ -121,20 +120,10 @@ def test_threads_are_timed_by_the_wall_clock() -> None:
 def test_what_only_head_has_is_new(tmp_path: Path) -> None:
     head = fake_program(tmp_path / "head", tmp_path / "log", 1.0)
     base = fake_program(tmp_path / "base", tmp_path / "log", 1.0, NAMES[1:])
-    selection = paired(head, base)
+    selection = in_both(head, base)
     assert (selection.sides.names, selection.new) == ([NAMES[1]], (NAMES[0],))
     assert selection.sides.base[0].program.parent.name == "base"
-    with pytest.raises(BenchmarkError, match="none of these benchmarks"):
-        paired(head[:1], base)
     assert against_record(head, [NAMES[0]]).new == (NAMES[1],)
-
-
-def test_an_unknown_filter_lists_what_there_is(tmp_path: Path) -> None:
-    head = fake_program(tmp_path / "head", tmp_path / "log", 1.0)
-    with pytest.raises(BenchmarkError, match=r"(?s)matches none.*returns/gae/1024\n"):
-        chosen(head, "gossip")
-    with pytest.raises(BenchmarkError, match="quick set has names that no program has: environment/step"):
-        chosen(head, None)
 
 
 # --- commits
@@ -320,12 +309,6 @@ def test_a_record_that_is_the_base_stays(tmp_path: Path) -> None:
     finish(request, Outcome(None, 0.1), Check({}, head, {}, first={"b": [[2.0]]}))
     assert base.read_bytes() == before
     assert read_base(tmp_path / "record-against-base.json").seconds == {"b": [2.0]}
-
-
-def test_a_threshold_is_shown_as_it_was_given() -> None:
-    nothing = Batches({}, {})
-    assert "slower by more than 2.5 %" in summary(Outcome(nothing, 0.025))
-    assert "slower by more than 7 %" in summary(Outcome(nothing, 0.07))
 
 
 # --- the machine, and slowdowns to find

@@ -10,9 +10,10 @@ import pytest
 from test_advice_model import workload
 
 from prl.advice import answer, checks, findings, page
-from prl.advice.problem import OutOfTime, Problem
+from prl.advice.problem import Problem
 from prl.advice.question import Question
 from prl.errors import Error
+from prl.measuring.clock import OutOfTime
 from prl.modes import value_of, with_usual_names
 
 

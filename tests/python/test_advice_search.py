@@ -9,9 +9,9 @@ import pytest
 from prl.advice.batches import Space
 from prl.advice.confirmation import confirm
 from prl.advice.learning import Curve, expected_seconds
-from prl.advice.problem import Budget
 from prl.advice.search import Search
 from prl.advice.workload import Workload
+from prl.measuring.clock import Budget
 from prl.measuring.decisions import Side
 
 

@@ -20,11 +20,12 @@ from benchmarks.ending import end_with
 from prl.advice import workload as workloads
 from prl.advice.candidates import Candidate, candidates
 from prl.advice.findings import advise
-from prl.advice.problem import Budget, Problem
+from prl.advice.problem import Problem
 from prl.advice.question import Question
 from prl.advice.race import Race, by_promise, length_of_launch
 from prl.errors import Error
 from prl.launcher import BenchmarkError
+from prl.measuring.clock import Budget
 from prl.measuring.estimates import typical
 from prl.study.machine.build import BuildError, describe_build
 from prl.study.running.freshness import write_json

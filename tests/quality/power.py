@@ -28,7 +28,7 @@ from benchmarks.regress.interleaving import Sides
 from benchmarks.regress.quick_set import QUICK_SET
 from benchmarks.regress.record import Check, read_record, write_record
 from benchmarks.regress.revisions import ROOT, check_out, commit_of, git
-from benchmarks.regress.selection import chosen, paired
+from benchmarks.regress.selection import in_both
 from benchmarks.regress.verdicts import FAILED
 from prl.bench.programs import find_benchmarks
 from prl.bench.results import short_name
@@ -113,7 +113,7 @@ def planted_runs(arguments: argparse.Namespace) -> list[str]:
     for percent in arguments.percent:
         head = build_at("planted", FOLDER / "planted", commit, programs, arguments.kernel, percent)
         names = [b for b in find_benchmarks(head.programs) if short_name(b.name) in QUICK_SET and b.program.name == plant.program]
-        sides = paired(names, find_benchmarks(base.programs)).sides
+        sides = in_both(names, find_benchmarks(base.programs)).sides
         right = wrong = 0
         stem, planted = f"{arguments.kernel}_{percent}", f"{plant.named} slower by {percent} %"
         for run in range(arguments.runs):
@@ -129,8 +129,8 @@ def planted_runs(arguments: argparse.Namespace) -> list[str]:
 def equal_runs(arguments: argparse.Namespace) -> list[str]:
     commit = git("rev-parse", "HEAD")
     base = build_at("base", FOLDER / "base", commit, None)
-    benchmarks = chosen(find_benchmarks(base.programs), None)
-    sides = paired(benchmarks, benchmarks).sides
+    benchmarks = [b for b in find_benchmarks(base.programs) if short_name(b.name) in QUICK_SET]
+    sides = in_both(benchmarks, benchmarks).sides
     setting = MeasureSetting(arguments.rounds, arguments.min_time, arguments.threshold / 100, paired=True)
     red = 0
     for run in range(arguments.runs):

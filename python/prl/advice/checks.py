@@ -5,11 +5,11 @@ from __future__ import annotations
 import time
 
 from prl.advice.candidates import SERIAL, Candidate
-from prl.advice.problem import OutOfTime
 from prl.advice.race import Race
 from prl.advice.workload import Workload
 from prl.errors import Error
 from prl.machine_load import LoadWatch
+from prl.measuring.clock import OutOfTime
 from prl.records import Record
 
 _LOOK_SECONDS = 0.25

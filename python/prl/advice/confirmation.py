@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 
 from prl.advice.candidates import Candidate
 from prl.advice.learning import Curve, Trainer, expected_seconds
-from prl.advice.problem import Budget, OutOfTime
 from prl.errors import Error
+from prl.measuring.clock import Budget, OutOfTime
 from prl.measuring.decisions import Side, compared, may_stop
 from prl.measuring.estimates import FEWEST, LOOKS, speedup
 from prl.measuring.series import Series, spread

@@ -12,12 +12,12 @@ from prl.advice import workload as workloads
 from prl.advice.amdahl import amdahl_limits
 from prl.advice.candidates import SERIAL, Candidate, candidates, with_lag_correction
 from prl.advice.model import has_idle_learners, speedup
-from prl.advice.problem import Budget, OutOfTime
 from prl.advice.question import Question, estimate, named
 from prl.advice.race import Race, confirming_seconds, race_exact
 from prl.advice.workload import Workload
 from prl.errors import Error
 from prl.losses import beats_other_losses, can_explain, largest_cause, losses_of, remedy
+from prl.measuring.clock import Budget, OutOfTime
 from prl.modes import FEWEST_LAUNCHES
 from prl.records import Record
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import prl
-from prl.advice.problem import OutOfTime
 from prl.launcher import BenchmarkError
+from prl.measuring.clock import OutOfTime
 from prl.measuring.warm import TurnTimedOut, WarmProgram
 from prl.records import Record
 

@@ -8,10 +8,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from prl.advice.candidates import Candidate
-from prl.advice.problem import OutOfTime, Problem
+from prl.advice.problem import Problem
 from prl.advice.race import Race
 from prl.advice.workload import Workload
 from prl.measuring import clock
+from prl.measuring.clock import OutOfTime
 from prl.records import Record, held_from
 
 IN_A_ROW = 5

@@ -13,7 +13,7 @@ from prl.advice import workload as workloads
 from prl.advice.batches import Space
 from prl.advice.candidates import Batches
 from prl.advice.interpreter import Interpreter
-from prl.advice.problem import Budget, OutOfTime, Problem
+from prl.advice.problem import Problem
 from prl.advice.question import Question, estimate, named
 from prl.advice.race import Race
 from prl.advice.trials import Trials
@@ -21,6 +21,7 @@ from prl.advice.workload import Workload
 from prl.env_host import pickled
 from prl.errors import Error
 from prl.executable import interpreter
+from prl.measuring.clock import Budget, OutOfTime
 from prl.modes import FEWEST_LAUNCHES
 from prl.options import given, without
 from prl.records import Record

@@ -10,10 +10,11 @@ from itertools import accumulate, zip_longest
 
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.model import has_idle_learners, round_seconds, speedup
-from prl.advice.problem import Budget, Problem
+from prl.advice.problem import Problem
 from prl.advice.workload import SERIAL_SHARE, Workload, launch_seconds
 from prl.errors import Error
 from prl.measuring import race as measuring
+from prl.measuring.clock import Budget
 from prl.measuring.ranking import Standings, rank
 from prl.modes import FEWEST_LAUNCHES, times_as_fast
 from prl.options import typed

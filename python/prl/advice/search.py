@@ -16,8 +16,8 @@ from itertools import chain, islice
 from prl.advice.batches import Space
 from prl.advice.candidates import Candidate
 from prl.advice.learning import Curve, Trainer, expected_seconds
-from prl.advice.problem import Budget
 from prl.errors import Error
+from prl.measuring.clock import Budget
 
 _FIRST_RUNG = 0.5  # the first rung's share of the search's time
 _PATIENCE = 0.38  # the largest share of the search's time for one run of that rung

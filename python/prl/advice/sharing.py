@@ -5,11 +5,12 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from prl.advice.problem import Budget, OutOfTime, Problem
+from prl.advice.problem import Problem
 from prl.advice.question import Question, estimate, named
 from prl.advice.race import Race
 from prl.advice.workload import Workload
 from prl.errors import Error
+from prl.measuring.clock import Budget, OutOfTime
 from prl.measuring.victory import is_victory
 from prl.options import without
 from prl.records import Record

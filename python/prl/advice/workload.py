@@ -8,8 +8,9 @@ import sys
 from dataclasses import dataclass, field, replace
 
 from prl import core_distance
-from prl.advice.problem import Budget, OutOfTime, Problem
+from prl.advice.problem import Problem
 from prl.errors import Error
+from prl.measuring.clock import Budget, OutOfTime
 from prl.modes import network_name
 from prl.records import Record, void_timings
 from prl.thread_traits import work_seconds

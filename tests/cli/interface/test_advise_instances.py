@@ -10,9 +10,10 @@ from prl.advice import problem as problems
 from prl.advice import sharing, workload
 from prl.advice.candidates import SERIAL
 from prl.advice.other_trainers import subject_of
-from prl.advice.problem import Budget, Problem
+from prl.advice.problem import Problem
 from prl.advice.question import Question
 from prl.advice.race import Race
+from prl.measuring.clock import Budget
 from prl.options import given
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import describe_build

@@ -13,7 +13,8 @@ from prl.advice import command, other_trainers, race
 from prl.advice.answer import text
 from prl.advice.other_trainers import subject_of
 from prl.advice.page import page
-from prl.advice.problem import Budget, Problem
+from prl.advice.problem import Problem
+from prl.measuring.clock import Budget
 
 sb3 = pytest.importorskip("stable_baselines3")
 ENVIRONMENTS = f"py:{ROOT}/tests/support/user_envs.py"

@@ -11,8 +11,9 @@ from dataclasses import asdict, fields
 from pathlib import Path
 
 from prl.advice.other_trainers import advise_for, subject_of
-from prl.advice.problem import Budget, Problem
+from prl.advice.problem import Problem
 from prl.advice.question import Question
+from prl.measuring.clock import Budget
 from prl.measuring.estimates import typical
 from prl.records import Record
 from prl.trainers.snippets import Setup
