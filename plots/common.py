@@ -18,7 +18,7 @@ from prl.report.figures.drawing import OTHER_COLOURS, SLATE
 from prl.report.figures.interval_figure import Dot, dots_figure
 from prl.report.figures.stacked_bars import bars_figure
 from prl.report.learning import evaluated, learning_curve, staleness
-from prl.report.numbers import Number, number
+from prl.report.numbers import Number
 from prl.report.results import StudyResults
 from prl.report.tables import Table, number_in
 from prl.study.kinds import DEVIATION, RETURN, SECONDS_TO_TARGET, STEPS, STEPS_TO_TARGET, SUCCESS, TIME_SHARE, measures
@@ -28,7 +28,7 @@ from prl.study.planning.study_file import listed
 from prl.study.planning.table import Values
 from prl.study.quantities import QUANTITIES, evaluation_returns
 
-MARKERS = "os^Dv"
+_MARKERS = "ox+^s"
 _CURVE_POINTS = 40
 _PANELS_ACROSS = 3
 _FAINT = "#d5dade"
@@ -91,16 +91,6 @@ def has_episode_above(record: Record, above: float) -> float:
     return steps if math.isnan(steps) else float(math.isfinite(steps))
 
 
-def _best_training_return(record: Record) -> float:
-    returns = [point["training_return"] for point in record["curve"] if point["training_return"] is not None]
-    return float(max(returns, default=math.nan))
-
-
-def _at_target(comparison: str, study: StudyResults, row: Values) -> Measured | None:
-    """The study's comparison for the row's own target, since tasks have different ones."""
-    return study.estimate(comparison, row["cell"], target=row["threshold_return"])
-
-
 def _extreme(
     pick: Callable[[list[float]], float], quantity: Callable[[Record], float], study: StudyResults, row: Values
 ) -> float:
@@ -121,13 +111,8 @@ def learning_rate(study: StudyResults, row: Values) -> float:
     return float(study.runs(row["cell"])[0]["configuration"]["hyperparameters"]["learning_rate"])
 
 
-held = partial(_at_target, "held")
-steps_to_target = partial(_at_target, "steps_to_target")
-seconds_to_target = partial(_at_target, "seconds_to_target")
-ends_at_target = partial(_at_target, "ends_at_target")
 worst_return = partial(_extreme, min, QUANTITIES["final_return"])
 best_return = partial(_extreme, max, QUANTITIES["final_return"])
-best_round = partial(_extreme, max, _best_training_return)
 median_lag = partial(_lag_quantile, 0.5)
 high_lag = partial(_lag_quantile, 0.95)
 largest_lag = partial(_lag_quantile, 1.0)
@@ -181,14 +166,15 @@ def comparison_lines(
     for title, panel in (panels or {"": ""}).items():
         curves = []
         ticks: set[int] = set()
-        for (label, cells), colour, marker in zip(lines.items(), cycle(OTHER_COLOURS), cycle(MARKERS)):
+        for (label, cells), colour, marker in zip(lines.items(), cycle(OTHER_COLOURS), cycle(_MARKERS)):
             patterns = [fill(pattern, {"panel": panel}) for pattern in listed(cells)]
             points = sweep(study, fill(comparison, {"panel": panel}), patterns, setting)
             if len(points) > 1:
                 curves.append(line_through(label, colour, points, f"{marker}-"))
                 ticks.update(points)
         if curves:
-            drawn.append(Panel(curves, title=title, **settings, xticks=sorted(ticks)))
+            limits = (0.8 * min(ticks) or -0.2, 1.2 * max(ticks))
+            drawn.append(Panel(curves, title=title, **settings, xticks=sorted(ticks), xlim=limits))
     return lines_figure(drawn) if drawn else None
 
 
@@ -203,8 +189,9 @@ def _labelled_numbers(
     for row, *cells in zip(found.measured, *map(found.column, columns), strict=True):
         texts = [str(text) for text in takewhile(lambda cell: number_in(cell) is None, row.cells) if text]
         heading = texts.pop(0) if grouped else ""
-        if all(map(number_in, cells)):
-            groups.setdefault(heading, []).append((", ".join(texts), [number_in(cell) or number(0) for cell in cells]))
+        figures = [figure for figure in map(number_in, cells) if figure is not None]
+        if len(figures) == len(columns):
+            groups.setdefault(heading, []).append((", ".join(texts), figures))
     return groups
 
 

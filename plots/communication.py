@@ -132,8 +132,9 @@ def bandwidth_figure(study: StudyResults, floats: int) -> Canvas | None:
     costs |= {label: median_cost(runs, codec, floats) for codec, label in study.parameters["codecs"].items()}
     gigabits = np.geomspace(1e-3, 100, 101)
     lines = []
-    for (label, cost), colour in zip(costs.items(), cycle((BLACK, *OTHER_COLOURS))):
+    # Every third line is dashed, so that bf16 does not hide fp16.
+    for (label, cost), colour, form in zip(costs.items(), cycle((BLACK, *OTHER_COLOURS)), cycle(("-", "-", "--"))):
         times = [exchange_model_seconds(floats, cost, study.parameters["workers"], rate * GIGABIT) for rate in gigabits]
-        lines.append(Line(label, colour, gigabits, 1e3 * np.array(times), "--" if len(lines) % 2 else "-"))
+        lines.append(Line(label, colour, gigabits, 1e3 * np.array(times), form))
     labels = {"xlabel": "bandwidth of the link each way, Gb/s", "ylabel": "predicted time of an exchange, ms"}
     return lines_figure([Panel(lines, xscale="log", yscale="log", **labels)])

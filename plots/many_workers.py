@@ -16,9 +16,8 @@ from prl.report.tables import Table, number_in
 from prl.study.kinds import COUNT, measures
 from prl.study.planning.table import Values
 
-from .common import MARKERS
-
 Lines = dict[str, dict[int, Measured]]  # by label, then by the number of workers
+_MARKERS = "os^Dv"
 _LABEL_GAP = 0.055  # as a share of the vertical axis
 
 
@@ -62,7 +61,7 @@ def _draw_panel(axes: Axes, lines: Lines, control: str, hollow: Sequence[str]) -
     for label in serial:
         axes.axhline(lines[label][1].value, color=BLACK, linewidth=1, linestyle="--")
         axes.axhspan(lines[label][1].low, lines[label][1].high, color=BLACK, alpha=0.06, linewidth=0)
-    for index, (label, marker) in enumerate(zip(parallel, cycle(MARKERS))):
+    for index, (label, marker) in enumerate(zip(parallel, cycle(_MARKERS))):
         # The lines are moved slightly apart, so that their intervals do not hide each other.
         shift = 1.2 ** ((index + 0.5) / len(parallel) - 0.5)
         points = {workers * shift: point for workers, point in lines[label].items()}

@@ -1,22 +1,22 @@
-"""The study `many_workers`: its rows against theory, its search's rule, and its page from known returns."""
+"""The study `many_workers`: its rows against theory, its search's rule, and its figure."""
 
 from dataclasses import replace
 from pathlib import Path
 from unittest import mock
 
+import numpy as np
 import pytest
 import synthetic
-from program import PRL
+from program import PRL, ROOT
 
-from experiments.tuning import many_workers_search as search
-from plots.many_workers import samples_per_update, special_blocks
-from prl.report.records import RecordSet
+from prl.report.writing import opened, write_report
 from prl.study.costs.calibration import StepCosts
-from prl.study.documents import load_documents
 from prl.study.machine.build import Build
 from prl.study.planning.profile import load_profile
 from prl.study.planning.study import study_named
 from prl.study.running.expected_digests import ExpectedDigests, checked_runs, digest_of_run, record_of_run
+from prl.suite.plots.many_workers import samples_per_update
+from tools import many_workers_search as search
 
 STUDY = study_named("many_workers")
 FULL = load_profile("full")
@@ -113,31 +113,20 @@ def test_the_search_keeps_the_default_against_a_lead_within_the_seeds_scatter():
     assert winner == search.DEFAULTS["ppo"]
 
 
-def page_with(seeds):
-    means = {"ppo-serial": 4000, "ppo-all-reduce-16": 3990, "ppo-hogwild-16": 2000, "ppo-gossip-16": 5000}
-    runs = {}
-    for name, cell in CELLS.items():
-        if cell.group == "ppo":
-            returns = [means.get(name, 0) + 10 * seed for seed in range(seeds)]
-            runs[cell.name] = {seed: {"final_evaluation": {"mean": value}} for seed, value in enumerate(returns)}
-    with mock.patch("matplotlib.figure.Figure.savefig"):
-        return special_blocks(STUDY, load_documents(), RecordSet({"cells": {}}, {}, runs, {}, None))
-
-
-def test_three_seeds_sort_no_architecture():
-    answer, _ = page_with(seeds=3)
-    assert answer.items and not any("Hogwild" in sentence for sentence in answer.items)
-
-
-def test_the_findings_tell_rows_apart_only_where_their_intervals_do_not_overlap():
-    answer, figure = page_with(seeds=20)
-
-    def sentence_of(label):
-        (sentence,) = (sentence for sentence in answer.items if label in sentence)
-        return sentence
-
-    assert "not shown to differ" in sentence_of("all-reduce")
-    assert "above the control" in sentence_of("Hogwild")
-    assert "above the serial" in sentence_of("gossip")
-    assert "no lead over the control" in sentence_of("asynchronous server")
-    assert figure.name == STUDY.outline.figure
+@pytest.mark.parametrize("rows", [7, 12])
+def test_the_figure_has_a_line_for_each_row_of_an_edited_table(rows, tmp_path):
+    stored = ROOT / "results/reference/many_workers"
+    labels = [f"my method {number}" for number in range(7, rows + 1)]
+    added = "".join(f'{{ name = "server-{{workers}}", label = "{label}" }},' for label in labels)
+    control = '{ name = "control-{workers}"'
+    edited = tmp_path / "many_workers.toml"
+    edited.write_text(STUDY.source.replace(control, added + control, 1))
+    write_report(stored, tmp_path / "out", only=["many_workers"], study_file=edited)
+    assert (tmp_path / "out/figures/many_workers.returns.svg").is_file()
+    with opened(stored, edited) as results:
+        canvas = results.studies["many_workers"].item("returns").draw()
+    names = {text.get_text(): text for text in canvas.panels[0].texts}
+    assert set(labels) < names.keys()
+    assert len({text.get_color() for text in names.values()}) == len(names)
+    heights = sorted(text.get_position()[1] for text in names.values())
+    assert min(np.diff(heights)) > 0.05

@@ -1,23 +1,14 @@
-"""Parameter servers' quantities on curves whose slopes and passages are known."""
-
-from __future__ import annotations
+"""How a server's table approaches Q*, on curves whose law is known."""
 
 import math
-from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import numpy as np
 import pytest
 
-from prl.study.documents import load_documents
 from prl.study.planning.study import study_named
-from prl.report.estimates.declared import built_in_table
-from prl.report.records import RecordSet
-from plots.parameter_servers import judge_asynchronous, judge_faster_per_update
-from plots.parameter_servers.quantities import changes_to, drawdown, oscillation, slope, transitions_to
-from plots.tabular.runs import Tabular
-from plots.tables.declared import filled_table
-from plots.verdicts import Kind
+from prl.suite.plots import parameter_servers
+from prl.suite.plots.parameter_servers import changes_to, drawdown, oscillation, slope, transitions_to
 
 
 def record(errors: list[float], merges: int = 0) -> dict[str, Any]:
@@ -56,48 +47,28 @@ def test_passages_count_transitions_and_changes_of_the_table() -> None:
     assert math.isinf(changes_to(run, 0.01))
 
 
-def test_what_merges_undo_is_shown_against_updates_of_single_cells() -> None:
-    def run(passage: int, agreement: str, rate: float = 1.0) -> dict[str, Any]:
-        errors = [1.0] * (passage - 1) + [0.1] * (20 - passage)
-        configuration = {"agreement": agreement, "schedule": "free-running", "merge_rate": rate, "refresh_after_merge": True}
-        return {**record(errors), "configuration": configuration, "oversubscribed": False}
+def test_drawdown_counts_only_falls_from_the_best_so_far():
+    curve = [{"evaluation_return": value} for value in (10.0, 100.0, 50.0, 200.0)]
+    assert drawdown({"curve": curve}) == pytest.approx(0.5 / 4)
 
-    runs = {
-        "parameter_servers.servers-shared-2": {seed: run(4, "shared") for seed in range(3)},
-        "parameter_servers.servers-whole-2": {seed: run(8, "server") for seed in range(3)},
-        "parameter_servers.servers-merge-2": {seed: run(20, "server", 0.5) for seed in range(3)},
+
+def test_the_traffic_of_a_server_of_networks():
+    run = {
+        "communication": {
+            "weights": {"bytes": 6000, "transfer_seconds": 0.25},
+            "gradients": {"bytes": 2000, "transfer_seconds": 0.15},
+        },
+        "seconds": {"collect": 1.5, "learn": 0.5},
+        "staleness": [{"lag": 0, "segments": 3}, {"lag": 2, "segments": 1}],
     }
-    records = cast(RecordSet, SimpleNamespace(runs=runs, missing={}))
-    rows = {row.cells[0]: row for row in filled_table(built_in_table("parameter_servers", "D2.undone"), records).rows}
-    assert rows["one shared table"].cells[1:3] == ("4,000", "–")
-    assert rows["asynchronous: merged, rate 1.0"].cells[1:3] == ("8,000", "2.00")
-    assert rows["asynchronous: merged, rate 0.50"].cells[1] == "> 19,000"
-    assert not rows["asynchronous: merged, rate 0.50, kept stale"].measured
+    assert parameter_servers.bytes_per_segment(run) == 2000
+    assert parameter_servers.mean_lag(run) == 0.5
+    assert parameter_servers.share_at_server(run) == pytest.approx(0.2)
 
 
-@pytest.mark.parametrize(("random", "lake", "kind"), [(8, 8, Kind.CONFIRMED), (8, 2, Kind.MIXED), (2, 2, Kind.REFUTED)])
-def test_a_winner_that_depends_on_the_mdp_is_mixed(random: int, lake: int, kind: Kind) -> None:
-    looks = {"serial": 4, "average-2": 4, "merge-2": random, "lake-serial": 4, "lake-average-2": 4, "lake-merge-2": lake}
-    runs = {f"parameter_servers.servers-{cell}": dict.fromkeys(range(8), record([1.0] * count + [0.1])) for cell, count in looks.items()}
-    tabular = Tabular(RecordSet({"cells": {}}, {}, runs, {}, None), "parameter_servers")
-    claim = judge_faster_per_update(study_named("parameter_servers").experiment("D2.c1"), load_documents(), tabular)
-    assert claim.verdict.kind is kind
-    assert ("FrozenLake" in claim.note) == (lake < 4)
-
-
-@pytest.mark.parametrize("serial", [0.5, 4.0])
-@pytest.mark.parametrize("rarely_averaged", [0.8, 1.2])
-def test_the_note_on_speed_names_its_setting_and_follows_the_runs_beside_it(serial: float, rarely_averaged: float) -> None:
-    rates = {"servers-serial": serial, "servers-average-2": 1.0, "servers-merge-2": 1.0, "forms-average": rarely_averaged, "forms-merge": 1.0}
-    run = record([3.0 * (i + 1) ** -1.0 * (1 + i % 3) for i in range(200)]) | {"error": 0.1}
-    runs = {f"parameter_servers.{cell}": dict.fromkeys(range(8), run | {"updates_per_second": rate}) for cell, rate in rates.items()}
-    tabular = Tabular(RecordSet({"cells": {}}, {}, runs, {}, None), "parameter_servers")
-    note = judge_asynchronous(study_named("parameter_servers").experiment("D2.c2"), load_documents(), tabular).note
-    assert "every update" in note
-    assert ("single learner" in note) == (serial > 1)
-    assert ("16 updates" in note) == (rarely_averaged > 1)
-
-
-@pytest.mark.parametrize(("returns", "expected"), [([10, 20, 500], 0), ([100, 50, 200, 150], (0.5 + 0.25) / 4)])
-def test_drawdown_counts_only_falls_from_the_best_so_far(returns: list[float], expected: float) -> None:
-    assert drawdown({"curve": [{"evaluation_return": value} for value in returns]}) == expected
+def test_the_rows_that_are_called_the_articles_lack_our_copying_step():
+    study = study_named("parameter_servers")
+    cells = {cell.name: cell for cell in study.cells}
+    for row in next(view for view in study.views if view.file == "against_synchronous").rows:
+        copies = cells[f"parameter_servers.{row['cell']}"].option("refresh-after-merge", "true") == "true"
+        assert copies != bool(row.get("strong"))

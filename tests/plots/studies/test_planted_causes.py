@@ -3,7 +3,7 @@
 import numpy as np
 import pytest
 
-from plots.planted_causes import predicted_share
+from prl.suite.plots.planted_causes import outcomes, predicted_share
 
 PLAIN = {"workers": 4, "agreement": "none", "slow_worker": None, "step_cost": "wait:200us", "reset_cost": "none"}
 
@@ -41,3 +41,11 @@ def test_a_link_that_takes_as_long_as_the_work():
     subject = {"configuration": PLAIN | {"workers": 2}, "link": {"bits_per_second": 1e8}}
     subject["counts"] = {"updates": 10, "parameters": 312_500, "environment_steps": 200}
     assert predicted_share(subject, {"steps_per_second": 100}) == pytest.approx(0.5)
+
+
+def test_a_prediction_counts_only_within_the_tolerance(reference, monkeypatch):
+    study = reference.studies["planted_causes"]
+    expected, met = outcomes(study)
+    assert len(expected) == 7 and met == [True] * 5
+    monkeypatch.setitem(study.parameters, "tolerance", 0)
+    assert outcomes(study) == (expected, [False] * 5)
