@@ -20,7 +20,7 @@ from prl.report.figures.curves import Line, Panel, lines_figure
 from prl.report.figures.drawing import BLACK, OTHER_COLOURS
 from prl.report.numbers import size
 from prl.report.results import StudyResults
-from prl.report.tables import Row, Table
+from prl.report.tables import Cell, Row, Table
 from prl.study.kinds import BYTES, SECONDS, TIME_SHARE, measures
 from prl.study.quantities import TRAFFIC_KINDS
 
@@ -117,7 +117,7 @@ def crossover_table(study: StudyResults) -> Table:
     rows = []
     for (codec, floats), rate in zip(_codecs_and_lengths(study), crossovers(study), strict=True):
         cost = median_cost(study.runs(_COSTS), codec, floats)
-        sizes = [floats, size(cost.encoded_bytes), _FLOAT_BYTES * floats / cost.encoded_bytes]
+        sizes: list[Cell] = [floats, size(cost.encoded_bytes), _FLOAT_BYTES * floats / cost.encoded_bytes]
         microseconds = [1e6 * cost.encode_seconds, 1e6 * cost.decode_seconds]
         rows.append(Row([study.parameters["codecs"][codec], *sizes, *microseconds, rate]))
     columns = ["codec", "floats", "encoded size", "compression ratio", "encoding, us", "decoding, us"]
@@ -137,4 +137,4 @@ def bandwidth_figure(study: StudyResults, floats: int) -> Canvas | None:
         times = [exchange_model_seconds(floats, cost, study.parameters["workers"], rate * GIGABIT) for rate in gigabits]
         lines.append(Line(label, colour, gigabits, 1e3 * np.array(times), form))
     labels = {"xlabel": "bandwidth of the link each way, Gb/s", "ylabel": "predicted time of an exchange, ms"}
-    return lines_figure([Panel(lines, xscale="log", yscale="log", **labels)])
+    return lines_figure([Panel(lines, None, xscale="log", yscale="log", **labels)])

@@ -97,7 +97,7 @@ def bytes_figure(study: StudyResults, labels: Mapping[str, str]) -> Canvas | Non
             megabytes, returns = np.array([curve[:common] for curve in curves]).T
             lines.append(Line(label, colour, megabytes.mean(axis=1), interquartile_mean(returns)))
     axes = {"xscale": "log", "xlabel": "megabytes sent by all workers (logarithmic)", "ylabel": "evaluation return"}
-    return lines_figure([Panel(lines, **axes)]) if lines else None
+    return lines_figure([Panel(lines, None, **axes)]) if lines else None
 
 
 def expected_factor(graph: str, workers: int) -> float | None:
@@ -163,10 +163,10 @@ def mixing_figure(study: StudyResults) -> Canvas | None:
     axes = {"xlabel": "gossip rounds", "ylabel": "disagreement relative to the start", "yscale": "log"}
     panels = []
     for workers in study.parameters["members"]:
-        lines = []
+        lines: list[Line] = []
         for (graph, label), colour in zip(study.parameters["graphs"].items(), cycle(OTHER_COLOURS)):
             curve = np.sqrt(np.square(_disagreements(study, graph, workers)).mean(axis=0))[: _DRAWN_ROUNDS + 1]
             form = "--" if len(lines) % 2 else "-"
             lines.append(Line(label, colour, range(len(curve)), np.maximum(curve, _FLOOR / 10), form))
-        panels.append(Panel(lines, title=f"{workers} workers", **axes, ylim=(_FLOOR, 3)))
+        panels.append(Panel(lines, None, title=f"{workers} workers", **axes, ylim=(_FLOOR, 3)))
     return lines_figure(panels)

@@ -180,7 +180,7 @@ def projection_table(study: StudyResults) -> Table:
                 continue
             pairs = zip(study.runs(measured.subject), study.runs(projected[workers].subject), strict=True)
             identical = sum(run["parameters_digest"] == serial["parameters_digest"] for run, serial in pairs)
-            times = [projected[workers], measured, percent(projected[workers].value / measured.value - 1)]
+            times: list[Cell] = [projected[workers], measured, percent(projected[workers].value / measured.value - 1)]
             rows.append(Row([label, _STEP_COSTS[cost], workers, *times, measured.n, identical]))
     columns = ["task", "steps", "workers", "projected seconds", "measured seconds", "error", "seeds"]
     return Table("", [*columns, "seeds bitwise identical to the serial run"], rows)
@@ -229,6 +229,7 @@ def setting_rows(study: StudyResults, parameters: Values) -> Iterator[Values]:
 def seconds_figure(study: StudyResults) -> Canvas | None:
     tasks = {task: label for task, label in study.parameters["tasks"].items() if study.runs(f"{task}-round-native")}
     axes = {"xlabel": "workers; the batch grows too", "ylabel": "seconds to the target", "xscale": "log"}
+    ticks = [1, 4, 16, 64, 256]
     panels = []
     for cost, task in product(_STEP_COSTS, tasks):
         serial = projected_seconds(study, task, cost, serial=True)
@@ -240,5 +241,5 @@ def seconds_figure(study: StudyResults) -> Canvas | None:
             replace(line_through("workers, measured in whole runs", PINE, measured, "x"), band=None),
         ]
         title = f"{tasks[task]}:\n{_STEP_COSTS[cost]}"
-        panels.append(Panel(lines, title=title, **axes, yscale="log", xticks=[1, 4, 16, 64, 256], xlim=(0.75, 330)))
+        panels.append(Panel(lines, None, title=title, **axes, yscale="log", xticks=ticks, xlim=(0.75, 330)))
     return lines_figure(panels, rows=len(_STEP_COSTS)) if panels else None

@@ -134,7 +134,9 @@ def mean_lag(record: Record) -> float:
 
 @measures(kinds.TIME_SHARE)
 def share_at_server(record: Record) -> float:
-    return _server_traffic(record, "transfer_seconds") / float(record["seconds"]["collect"] + record["seconds"]["learn"])
+    return _server_traffic(record, "transfer_seconds") / float(
+        record["seconds"]["collect"] + record["seconds"]["learn"]
+    )
 
 
 def _error_line(runs: Sequence[Record], axis: str, label: str, colour: str) -> Line:
@@ -160,5 +162,5 @@ def error_curves(
                 if runs := study.runs(prefix + cell):
                     lines.append(_error_line(runs, axis, label, colour))
             if lines:
-                panels.append(Panel(lines, title=title, xlabel=_AXIS_LABELS[axis], **settings))
+                panels.append(Panel(lines, None, title=title, xlabel=_AXIS_LABELS[axis], **settings))
     return lines_figure(panels) if panels else None

@@ -1,10 +1,10 @@
 """The quantities and figures that any study can name."""
 
 import pytest
+from prl.suite.plots import common
 from study_runs import with_runs
 
 from prl.study.planning.study import study_named
-from prl.suite.plots import common
 
 
 def training(workers, rounds_to_target):

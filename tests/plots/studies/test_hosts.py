@@ -4,10 +4,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from prl.suite.plots import hosts
 from study_runs import row_of, with_runs
 
 from experiments.hosts.run import mpirun_command
-from prl.suite.plots import hosts
 
 
 def count(size: int, messages: int, transfer: float = 0.0, waiting: float = 0.0) -> dict[str, Any]:

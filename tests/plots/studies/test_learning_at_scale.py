@@ -4,10 +4,10 @@ import math
 
 import numpy as np
 import pytest
+from prl.suite.plots.learning_at_scale import fit_critical_batch, projected_seconds
 from study_runs import row_of, with_runs
 
 from prl.records import Record
-from prl.suite.plots.learning_at_scale import fit_critical_batch, projected_seconds
 from tools.reference import evaluations_only
 
 ROLLOUT = 32

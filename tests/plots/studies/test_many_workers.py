@@ -7,6 +7,7 @@ from unittest import mock
 import numpy as np
 import pytest
 import synthetic
+from prl.suite.plots.many_workers import samples_per_update
 from program import PRL, ROOT
 
 from prl.report.writing import opened, write_report
@@ -15,7 +16,6 @@ from prl.study.machine.build import Build
 from prl.study.planning.profile import load_profile
 from prl.study.planning.study import study_named
 from prl.study.running.expected_digests import ExpectedDigests, checked_runs, digest_of_run, record_of_run
-from prl.suite.plots.many_workers import samples_per_update
 from tools import many_workers_search as search
 
 STUDY = study_named("many_workers")

@@ -2,7 +2,6 @@
 
 import numpy as np
 import pytest
-
 from prl.suite.plots.planted_causes import outcomes, predicted_share
 
 PLAIN = {"workers": 4, "agreement": "none", "slow_worker": None, "step_cost": "wait:200us", "reset_cost": "none"}
