@@ -1,17 +1,15 @@
-"""What the page recommends for commands. The released records count iterations, and two workers are truly faster."""
+"""What the page recommends for commands. The stored records count iterations, and two workers are truly faster."""
 
 import math
 
 import pytest
-from plots.pages.standard.commands import recommendation
-from plots.pages.standard.groups import groups_of
-from plots.pages.standard.notes import limits
-from plots.pages.standard.tables import marks
-from plots.render.blocks import Command
 from program import ROOT
+from standard_study import printed, standard_page
 
 from prl.report.estimates.target_window import window_of
 from prl.report.records import load_records
+from prl.report.standard.command_advice import Outcome
+from prl.report.standard.races import races_of
 
 NO_TARGET = {"steps_unit": "stated", "curve": []}
 
@@ -26,20 +24,19 @@ def steps_to_100(*runs):
     return [window_of(runs).measure("steps_to_target", 100, run) for run in runs]
 
 
-def group_with(one=(), two=(), pairs=None):
+def records_with(one=(), two=(), pairs=None):
     records = load_records(ROOT / "tests/stored/da23f242/commands.tar.xz")
     for workers, fields in enumerate((one, two), 1):
         cell = f"study.commands-sleeper-{workers}"
         records.runs[cell] = dict(list(records.runs[cell].items())[:pairs])
         for run in records.runs[cell].values():
             run.update(fields)
-    (group,) = groups_of(records, "study")
-    return group
+    return records
 
 
-def recommended_workers(group):
-    commands = [block for block in recommendation(group, "") if isinstance(block, Command)]
-    return int(repr(commands).partition("iterations ")[2][0]) if commands else None
+def advice_of(records):
+    (advice,) = standard_page(records).advice.values()
+    return advice
 
 
 @pytest.mark.parametrize(
@@ -72,38 +69,58 @@ def test_episodes_are_averaged_only_beside_a_running_mean():
     assert steps_to_100(averaged, single | {"return_tag": "rollout/ep_rew_mean"})[0] == 400
 
 
+def test_a_last_lucky_episode_among_many_holds_no_target():
+    assert steps_to_100(run_of([0, 0, 0, 110] * 50)) == [math.inf]
+
+
 def test_without_a_unit_only_seconds_rank_the_rows():
-    group = group_with()
-    assert recommended_workers(group) == 2
-    assert not group.winners("fastest") and "c" in marks(group, "speedup", group.cells[1])
-    assert recommended_workers(group_with({"curve": []}, {"curve": []})) is None
+    advice = advice_of(records_with())
+    assert advice.outcome is Outcome.BY_TARGET and "iterations 2" in advice.command
+    assert not races_of(advice.race.group, "fastest")
+    assert advice_of(records_with({"curve": []}, {"curve": []})).outcome is Outcome.DOUBTFUL_STEPS
 
 
-@pytest.mark.parametrize("doubt", [{"steps_unit": "repeated"}, {"reported_share": 0.1}, {"late_steps_per_second": 90}])
-def test_a_doubtful_speed_recommends_nothing(doubt):
-    assert recommended_workers(group_with(NO_TARGET, NO_TARGET)) == 1
-    assert recommended_workers(group_with(NO_TARGET, NO_TARGET | doubt)) is None
+@pytest.mark.parametrize(
+    ("one", "two", "outcome"),
+    [
+        (NO_TARGET, NO_TARGET, Outcome.BY_STEPS),
+        (NO_TARGET, NO_TARGET | {"steps_unit": "repeated"}, Outcome.DOUBTFUL_STEPS),
+        (NO_TARGET, NO_TARGET | {"reported_share": 0.1}, Outcome.DOUBTFUL_STEPS),
+        (NO_TARGET, NO_TARGET | {"late_steps_per_second": 90}, Outcome.FASTER_LATER),
+        (NO_TARGET, NO_TARGET | {"oversubscribed": True}, Outcome.UNDECIDED),
+        (NO_TARGET | {"steps_per_second": 20}, NO_TARGET | {"steps_per_second": 20}, Outcome.TIE),
+        ({}, {"seconds": {"start_up": 2}, "reported_share": 0.1}, Outcome.REVERSED),
+    ],
+)
+def test_only_a_sound_lead_gives_a_command(one, two, outcome):
+    records = records_with(one, two)
+    assert advice_of(records).outcome is outcome
+    assert ("sleeper.py" in printed(records)) == (outcome is Outcome.BY_STEPS)
 
 
 def test_the_answer_names_a_traceback_and_a_start_up_that_reverses_the_order():
-    assert "start-up" not in repr(recommendation(group_with(), ""))
-    text = repr(recommendation(group_with(two={"seconds": {"start_up": 2}, "traceback": "port in use"}), ""))
-    assert "start-up" in text and "port in use" in text
-
-
-def test_a_last_lucky_episode_among_many_holds_no_target():
-    assert steps_to_100(run_of([0, 0, 0, 110] * 50)) == [math.inf]
+    assert advice_of(records_with()).reversal is None
+    records = records_with(two={"seconds": {"start_up": 2}, "traceback": "port_in_use"})
+    assert advice_of(records).reversal.first.workers == 1
+    assert all(word in printed(records).split("\n\n")[-2] for word in ("port_in_use", "start-up"))
 
 
 @pytest.mark.parametrize(("steps", "stopped", "warns"), [(400, False, True), (780, False, False), (400, True, False)])
 def test_steps_that_fall_with_the_workers_hint_at_a_shared_file(steps, stopped, warns):
     fields = {"steps_from": "the sum of the episodes' lengths in monitor.csv", "stopped": stopped}
-    group = group_with(*(fields | {"counts": {"environment_steps": count}} for count in (800, steps)))
-    assert ("VecMonitor" in " ".join(limits(group))) == warns
+    records = records_with(*(fields | {"counts": {"environment_steps": count}} for count in (800, steps)))
+    assert ("fewer steps" in standard_page(records).caveats) == warns
+
+
+def test_returns_from_training_are_marked_beside_those_from_evaluation():
+    records = records_with(two={"return_kind": "evaluation"})
+    for run in records.runs["study.commands-sleeper-2"].values():
+        run["curve"] = [point | {"evaluation_return": point["training_return"]} for point in run["curve"]]
+    assert [cell.workers for cell in standard_page(records).caveats["training returns"]] == [1]
 
 
 @pytest.mark.parametrize("pairs", [3, 5])
 def test_a_recommendation_from_few_pairs_is_provisional(pairs):
-    group = group_with(NO_TARGET | {"steps_per_second": 100}, NO_TARGET | {"steps_per_second": 200}, pairs)
-    assert recommended_workers(group) == 2
-    assert ("provisional" in repr(recommendation(group, ""))) == (pairs == 3)
+    records = records_with(NO_TARGET | {"steps_per_second": 100}, NO_TARGET | {"steps_per_second": 200}, pairs)
+    assert advice_of(records).chosen.workers == 2
+    assert ("provisional" in printed(records)) == (pairs == 3)

@@ -4,16 +4,13 @@ import re
 
 import pytest
 from matplotlib import pyplot as plt
-from plots.render.blocks import Row, Table
-from plots.render.formats import interval
-from plots.render.text import literal
 
-from plots import report
-from prl.report.figures.drawing import BLUE, ORANGE, figure_options, legend_label, style, svg_bytes
+from prl.errors import Error
+from prl.report import command
+from prl.report.figures.drawing import BLUE, ORANGE, figure_options, legend_label, saved_forms, style
 from prl.report.figures.user_style import read_style
-from prl.report.render.latex import render_latex
-from prl.report.render.latex_text import inline
-from prl.statistics import Estimate
+from prl.report.render.latex import table_latex
+from prl.report.tables import Row, Table
 
 
 def draw(text="title"):
@@ -24,7 +21,7 @@ def draw(text="title"):
         axes.set_title(text, fontsize=9)
         axes.set_xticks([0], [text])
         axes.legend(fontsize=8)
-        return axes, svg_bytes(drawing)
+        return axes, saved_forms(drawing)
 
 
 def test_a_pdf_repeats_has_truetype_fonts_and_leaves_the_svg_as_it_was(monkeypatch):
@@ -32,16 +29,16 @@ def test_a_pdf_repeats_has_truetype_fonts_and_leaves_the_svg_as_it_was(monkeypat
         _, first = draw()
         monkeypatch.setenv("SOURCE_DATE_EPOCH", "86400")
         _, second = draw()
-    assert first.pdf == second.pdf
-    assert b"/FontFile2" in first.pdf and b"/Type3" not in first.pdf
-    assert first == draw()[1]
+    assert first["pdf"] == second["pdf"]
+    assert b"/FontFile2" in first["pdf"] and b"/Type3" not in first["pdf"]
+    assert first["svg"] == draw()[1]["svg"]
 
 
 def test_users_text_stays_text_in_a_figure_while_powers_of_ten_are_typeset():
     text = r"_cost $\nonsense$"
     with figure_options({"svg.fonttype": "none"}):
-        _, svg = draw(text)
-    shown = re.sub(r"<!--.*?-->", "", svg.decode())
+        _, forms = draw(text)
+    shown = re.sub(r"<!--.*?-->", "", forms["svg"].decode())
     assert shown.count(text) == 3
     assert "mathdefault" not in shown
 
@@ -51,7 +48,8 @@ def test_a_style_overrides_what_a_figure_sets_itself(tmp_path):
     sizes = "font.size: 20\nlegend.fontsize: 5\nfigure.figsize: 3, 2\n"
     file.write_text(f"{sizes}font.family: serif\naxes.prop_cycle: cycler(color=['{ORANGE[1:]}', 'ff0000'])")
     with figure_options(read_style(file)):
-        axes, svg = draw()
+        axes, forms = draw()
+    svg = forms["svg"]
     assert {text.get_fontsize() for text in axes.findobj(plt.Text) if text.get_text() == "title"} == {18, 20, 5}
     assert tuple(axes.figure.get_size_inches()) == (3, 2)
     assert b"DejaVuSerif" in svg
@@ -71,13 +69,13 @@ def test_a_style_overrides_what_a_figure_sets_itself(tmp_path):
         (None, "No such file"),
     ],
 )
-def test_a_bad_style_is_refused_with_its_cause(tmp_path, capsys, content, cause):
+def test_a_bad_style_is_refused_with_its_cause(tmp_path, content, cause):
     file = tmp_path / "bad.mplstyle"
     if content:
         file.write_bytes(content)
-    assert report.main([str(tmp_path), "--style", str(file)]) == 2
-    error = capsys.readouterr().err
-    assert file.name in error and cause in error
+    with pytest.raises(Error) as refusal:
+        command.main([str(tmp_path), "--style", str(file)])
+    assert file.name in str(refusal.value) and cause in str(refusal.value)
 
 
 @pytest.mark.parametrize(
@@ -93,17 +91,12 @@ def test_a_bad_style_is_refused_with_its_cause(tmp_path, capsys, content, cause)
     ],
 )
 def test_users_text_stays_text_in_latex(text, latex):
-    assert inline(literal(text)) == latex
+    assert f"\n{latex} \\\\\n" in table_latex(Table("text", ("heading",), [Row([text])]), "text")
 
 
 def test_a_long_table_is_continued_with_every_row_and_one_label():
     rows = tuple(Row((f"row{index}", "some words " * 20)) for index in range(50))
-    latex = render_latex(Table("long", "Title", ("name", "text"), rows), "long")
+    latex = table_latex(Table("long", ("name", "text"), rows, "Title"), "long")
     assert re.findall(r"row(\d+) &", latex) == [str(index) for index in range(50)]
     assert latex.count("name & text") == latex.count(r"\bottomrule") > 1
     assert latex.count(r"\label") == 1
-
-
-def test_an_interval_around_zero_keeps_its_decimals():
-    assert interval(Estimate(0.0, -0.0123, 0.25, 9)) == "[-0.012, 0.250]"
-    assert interval(Estimate(0.0, 0.0, 0.0, 9)) == "[0, 0]"

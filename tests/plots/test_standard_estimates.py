@@ -3,40 +3,29 @@
 import math
 
 import pytest
-from model_study import (
-    PAIR,
-    STEPS,
-    SWEEP,
-    change,
-    curve,
-    estimates_of,
-    named_as_best,
-    study_and_records,
-)
-from plots.pages.standard.answer import answer
-from plots.pages.standard.curves import scaling_curves
-from plots.pages.standard.groups import groups_of
+from standard_study import PAIR, STEPS, SWEEP, change, curve, estimates_of, group_of, model_records, study_of
 
-from prl.report.estimates.export import declared_estimates
+from prl.report.standard.figures import curves_of
 from prl.study.quantities import QUANTITIES
 
 
 def test_strong_scaling_follows_amdahls_law_and_is_exported():
-    _, records = study_and_records(SWEEP)
-    exported = declared_estimates(records, ["mine"])
-    threads, _ = scaling_curves(records)
-    assert [point.workers for point in threads.points] == [2, 4, 8, 16, 32, 64]
-    for point in threads.points:
-        assert point.speedup.value == pytest.approx(1 / (0.1 + 0.9 / point.workers))
-        assert point.efficiency.value == pytest.approx(point.speedup.value / point.workers)
-        assert point.speedup.bound == point.workers
-        assert point.speedup in exported and point.efficiency in exported
+    records = model_records(SWEEP)
+    exported = list(study_of(records).estimates.values())
+    threads, _ = curves_of(group_of(records))
+    assert [cell.workers for cell in threads] == [2, 4, 8, 16, 32, 64]
+    for cell in threads:
+        speedup, efficiency = cell.estimates["speedup"], cell.estimates["efficiency"]
+        assert speedup.value == pytest.approx(1 / (0.1 + 0.9 / cell.workers))
+        assert efficiency.value == pytest.approx(speedup.value / cell.workers)
+        assert speedup.bound == cell.workers
+        assert speedup in exported and efficiency in exported
     assert not any(row.faults for row in exported)
     assert estimates_of(records, "threads-4")["weights_bytes"].value == 12_000
 
 
 def test_all_reduce_threads_count_once_although_their_records_also_call_them_learner_threads():
-    _, records = study_and_records(SWEEP, seeds=1)
+    records = model_records(SWEEP, seeds=1)
     records.runs["mine.g-threads-4"][1]["configuration"] |= {"agreement": "all-reduce", "learner_threads": 4}
     estimates = estimates_of(records, "threads-4")
     assert estimates["speedup"].bound == 4
@@ -44,31 +33,29 @@ def test_all_reduce_threads_count_once_although_their_records_also_call_them_lea
 
 
 def test_the_interval_of_a_share_ends_at_the_whole_time():
-    _, records = study_and_records(SWEEP, seeds=2)
+    records = model_records(SWEEP, seeds=2)
     records.runs["mine.g-mpi-2"][1]["communication"]["weights"]["transfer_seconds"] /= 100
     assert estimates_of(records, "mpi-2")["transfer_share"].high == 1
 
 
 def test_weak_scaling_has_a_bound_only_where_the_environments_grow_in_proportion():
     source = SWEEP.replace("options = {", 'scaling = "weak"\noptions = { envs = "{4*workers}",')
-    _, records = study_and_records(source + 'cells.more = { collect = "threads", workers = 2, envs = 64 }', seeds=1)
+    records = model_records(source + 'cells.more = { collect = "threads", workers = 2, envs = 64 }', seeds=1)
     speedup = estimates_of(records, "threads-8")["speedup"]
     assert (speedup.bound, speedup.faults) == (8, ())
     assert estimates_of(records, "more")["speedup"].bound is None
 
 
 def test_a_speedup_above_its_bound_fails_unless_the_mode_saves_updates():
-    _, records = study_and_records(SWEEP, seeds=3)
+    records = model_records(SWEEP, seeds=3)
     change(records, "threads-2", steps_per_second=1e7, seconds={})
     assert estimates_of(records, "threads-2")["speedup"].faults
-    assert "64" in named_as_best(records)[0]
     change(records, "threads-2", counts={"environment_steps": STEPS, "updates": 25})
     assert not estimates_of(records, "threads-2")["speedup"].faults
-    assert "0.25" in answer(groups_of(records, "mine"))[0]
 
 
 def test_a_target_is_held_and_seeds_that_miss_it_count():
-    _, records = study_and_records("target_return = 5\ngroups.g.cells.serial = {}")
+    records = model_records("target_return = 5\ngroups.g.cells.serial = {}")
     assert estimates_of(records, "serial")["held_steps"].value == 5000
     for seed in (1, 2, 3, 4):
         records.runs["mine.g-serial"][seed]["curve"] = curve([9, 0] * 5)
@@ -80,7 +67,7 @@ def test_a_target_is_held_and_seeds_that_miss_it_count():
 
 
 def test_each_cell_gets_the_serial_run_of_its_own_problem_or_else_the_fewest_workers():
-    _, records = study_and_records("""
+    records = model_records("""
         [groups.g.cells]
         long = { n-epochs = 8 }
         short = { n-epochs = 2 }
@@ -95,19 +82,19 @@ def test_each_cell_gets_the_serial_run_of_its_own_problem_or_else_the_fewest_wor
 
 
 def test_a_sweep_that_takes_more_hosts_as_it_grows_is_one_curve():
-    _, records = study_and_records(SWEEP, seeds=1)
+    records = model_records(SWEEP, seeds=1)
     for workers in (2, 4, 8, 16, 32, 64):
         change(records, f"mpi-{workers}", hosts=list("abcdefgh")[:workers])
-    assert [point.hosts for point in scaling_curves(records)[-1].points] == [2, 4, 8, 8, 8, 8]
+    assert [cell.hosts for cell in curves_of(group_of(records))[-1]] == [2, 4, 8, 8, 8, 8]
 
 
 def test_a_standard_id_cannot_get_another_meaning():
     with pytest.raises(ValueError, match="speedup"):
-        study_and_records(SWEEP + '[[comparison]]\nid = "speedup"\nquantity = "wall_seconds"\nsubjects = "g-*"')
+        model_records(SWEEP + '[[comparison]]\nid = "speedup"\nquantity = "wall_seconds"\nsubjects = "g-*"')
 
 
 def test_no_target_is_held_before_the_first_evaluation():
-    _, records = study_and_records(PAIR, seeds=3)
+    records = model_records(PAIR, seeds=3)
     for seed in (1, 2):
         records.runs["mine.g-serial"][seed]["curve"] = curve([9] * 10)
     assert estimates_of(records, "serial")["held_steps"].low == 1000

@@ -1,159 +1,138 @@
-"""The tables of the standard page, with their CSV and LaTeX files, and a user's own tables."""
+"""The tables and figures of the standard page, and a user's own."""
 
 import csv
-import math
 import re
-from unittest import mock
+from dataclasses import replace
 
 import pytest
-import synthetic
-from model_study import (
-    MACHINE,
-    PAIR,
-    SWEEP,
-    blocks_of,
-    change,
-    column,
-    curve,
-    noisy_study,
-    page_of,
-    study_and_records,
-)
-from plots.pages.chosen import page_for_terminal
-from plots.pages.shape import shaped
-from plots.pages.standard.curves import scaling_curves
-from plots.pages.standard.groups import groups_of
-from plots.pages.standard.tables import speed_table
-from plots.pages.study import commands_table
-from plots.ppo.communication_tables import communication_tables
-from plots.ppo.speed_tables import speed_tables
-from plots.render.cells import Bounds
-from plots.render.data import table_csv
-from plots.render.files import figure_and_table_files
-from plots.render.html import render_html
-from plots.render.markdown import render_markdown
-from plots.render.terminal import WIDTH, render_table
-from traced_intervals import formatted_intervals, untraced
+from matplotlib import pyplot as plt
+from matplotlib.text import Text
+from standard_study import MACHINE, PAIR, SWEEP, change, files_of, group_of, model_records, printed, values
 
-from plots.ppo.timing import Timing
-from prl.report.estimates.export import declared_estimates, estimates_document
-from prl.report.records import RecordSet
-from prl.study.documents import load_documents
-from prl.study.planning.study import study_named
+from prl.report.figures import Figure
+from prl.report.figures.drawing import MODE_COLOURS, figure_options
+from prl.report.standard import figures
+from prl.report.standard.commands import train_command
+from prl.report.standard.tables import COMMUNICATION, CONVERGENCE, SPEEDUP
 
+OWN = """
+[[comparison]]
+id = "rate"
+quantity = "steps_per_second"
+subjects = "g-*"
 
-def test_hosts_get_a_column_a_curve_and_a_bound_from_all_their_cores():
-    study, records = study_and_records(SWEEP + 'cells.far = { collect = "mpi", workers = 128, hosts = 2 }', seeds=3)
-    ranks = [{"host": host, "cpus": [cpu]} for host in "ab" for cpu in range(64)]
-    change(records, "far", hosts=["a", "b"], ranks=ranks, machine=MACHINE | {"usable_cores": 1})
-    (point,) = scaling_curves(records)[-1].points
-    assert (point.hosts, point.speedup.bound, point.speedup.faults) == (2, 128, ())
-    for table in page_of(study, records)[1].values():
-        if table.data:
-            assert table.rows[-1].cells[table.columns.index("hosts")] == "2"
-        assert max(map(len, render_table(table).splitlines())) <= WIDTH
-
-
-def test_own_entries_and_missing_runs_reach_the_page_as_text():
-    study, records = study_and_records("""
-        groups.g.cells = { serial = {}, "`a` $b$" = { n-epochs = 2 } }
-        comparison = [{ id = "rate", quantity = "steps_per_second", subjects = "g-*" }]
-        experiment = [{ id = "mine.c1", quantity = "speed", line = "above **2**", setting = "any" }]
-    """)
-    del records.runs["mine.g-serial"]
-    records.missing["mine.g-serial"] = "the simulator crashed"
-    text, tables = page_of(study, records)
-    for part in ("`a` $b$", "above **2**", "No time for gossip."):
-        assert part in text
-    assert "the simulator crashed" in tables["mine.g.remarks"].rows[0].cells[-1]
-    assert tables["no_estimate"].rows[0].cells[:2] == ("rate", "g-serial")
-    assert "10,000" in tables["mine.rate"].rows[0].cells
-    assert "speedup" not in tables["mine.g.speedup"].columns
-
-
-def test_a_users_criteria_stay_on_the_shaped_page():
-    criterion = 'experiment = [{ id = "mine.c1", quantity = "speed", line = "twice as fast", setting = "any" }]'
-    study, records = study_and_records(criterion + PAIR)
-    assert "twice as fast" in render_markdown(shaped(blocks_of(study, records)).further)
-
-
-@pytest.mark.parametrize("hosts", [1, 2])
-def test_the_ppo_tables_count_the_cores_of_all_hosts_and_keep_their_columns_on_one(hosts):
-    cell = {"workers": 4, "agreement": "none", "hosts": hosts, "cores_of_hosts": 2 * hosts}
-    records = RecordSet(
-        {"cells": {"as_is.mpi-4": cell}, "machine": synthetic.MACHINE}, {"step_cost_seconds": 1}, {}, {}, None
-    )
-    experiments = study_named("ppo").by_id
-    documents = load_documents()
-    scaling = speed_tables(experiments["D4.scaling"], documents, records)[0]
-    for table in (scaling, *communication_tables(experiments["D4.communication"], documents, records)[:2]):
-        assert dict(zip(table.columns, table.rows[0].cells, strict=True)).get("hosts") == {2: "2"}.get(hosts)
-    assert Timing(records, "as_is").oversubscribed("mpi-4") == (hosts == 1)
-
-
-def test_headings_give_the_true_confidence_and_csv_columns_stay_the_same():
-    tables = [speed_table(groups_of(noisy_study(seeds)[1], "mine")[0])[0] for seeds in (1, 3, 5)]
-    rows = [list(csv.DictReader(table_csv(table).splitlines()))[-1] for table in tables]
-    assert list(rows[0]) == list(rows[1]) == list(rows[2])
-    assert [row["speedup_confidence"] for row in rows] == ["", "rough", str(1 - 2 / 2**5)]
-    bounds = tables[2].rows[-1].cells[tables[2].columns.index("94 % interval")]
-    assert isinstance(bounds, Bounds) and bounds.endswith("]") and bounds.estimate.confidence == 1 - 2 / 2**5
-
-
-def test_latex_captions_and_labels_name_the_environment():
-    _, records = study_and_records('groups.g.cells.serial = { env = "Acrobot-v1" }')
-    files = figure_and_table_files("mine", speed_table(groups_of(records, "mine")[0]), latex=True)
-    assert re.search(r"caption\{[A-Z].*Acrobot.*label\{.*Acrobot", files["tables/mine/mine.g.speedup.tex"])
-
-
-def test_the_commands_of_an_outside_study_need_no_checkout():
-    study, records = study_and_records(PAIR, seeds=1)
-    records.plan["runs"] = [{"cell": "mine.g-serial", "replicate": 1, "record": "a", "command": "build/prl train"}]
-    assert commands_table(mock.Mock(records=records), study).rows[0].cells[-1] == "prl train"
-
-
-TABLE = """
 [[table]]
-id = "mine.paper"
+id = "paper"
 title = "For the <paper>"
-rows = [{ cell = "g-serial", label = "**one** <b>`x`" }, { cell = "g-threads", label = "=two | 2" }]
-columns = [
-  { heading = "mode", text = "{label}" },
-  { heading = "speedup", comparison = "speedup", interval = "column" },
-  { heading = "steps/s", quantity = "steps_per_second", format = "whole", interval = "inline" },
-]
+rows = [{ cell = "g-serial", label = "**one** <b>" }, { cell = "g-threads", label = "=two | 2" }]
+columns = [{ heading = "mode", text = "{label}" }, { heading = "speedup", comparison = "speedup", interval = "column" }]
 """
 
 
-def test_a_table_of_a_users_study_is_shown_with_its_labels_as_text_and_its_intervals_exported():
-    study, records = study_and_records(PAIR + TABLE)
-    with formatted_intervals() as seen:
-        blocks = blocks_of(study, records)
-    file = figure_and_table_files("studies/mine", blocks, latex=False)["tables/mine/mine.paper.csv"]
-    serial, threads = csv.DictReader(file.splitlines())
-    assert (serial["mode"], serial["steps/s"], threads["mode"]) == ("**one** <b>`x`", "10000", "'=two | 2")
-    assert float(threads["speedup"]) == pytest.approx(1 / (0.1 + 0.9 / 2), abs=0.005)
-    assert "**one** &lt;b&gt;`x`" in render_html("", blocks)
-    assert "For the <paper>" in page_for_terminal(blocks)
-    records.plan["build"] = synthetic.BUILD
-    records.plan["profile"] = {"name": "default"}
-    document = estimates_document(records, declared_estimates(records, ["mine"]))
-    assert seen and untraced(render_markdown(blocks), seen, document) == []
+@pytest.fixture(autouse=True)
+def close_figures():
+    yield
+    plt.close("all")
 
 
-def test_a_function_in_the_table_of_a_stored_study_is_refused():
-    study, records = study_and_records(PAIR + TABLE)
-    records.plan["studies"]["mine"]["source"] = PAIR + TABLE.replace('comparison = "speedup"', 'function = "math:sqrt"')
-    with pytest.raises(ValueError, match="module:function"):
-        blocks_of(study, records)
+def rows_of(files, name):
+    return list(csv.DictReader(files[f"tables/mine/{name}.csv"].splitlines()))
 
 
-def test_an_interval_ends_with_the_runs_and_no_comma_has_two_meanings():
-    study, records = study_and_records("target_return = 5\ngroups.g.cells.serial = {}", seeds=2)
-    records.runs["mine.g-serial"][1]["curve"] = curve([9] * 10)
-    records.runs["mine.g-serial"][1]["steps_per_second"] *= 1.01
-    text, tables = page_of(study, records)
-    assert column(tables["mine.g.steps_to_target"], "rough interval") == ["[1,000 to ∞]"]
-    assert re.search(r"\[[\d,]+ to [\d,]+\] \(rough\) steps/s", text)
-    (row,) = csv.DictReader(table_csv(tables["mine.g.steps_to_target"]).splitlines())
-    assert (float(row["held_steps_low"]), float(row["held_steps_high"])) == (1000, math.inf)
+def test_the_three_tables_have_the_models_figures():
+    group = group_of(model_records(PAIR))
+    assert values(SPEEDUP.table(group), "steps/s")[:2] == pytest.approx([10_000, 10_000 / 0.55])
+    assert values(CONVERGENCE.table(group), "steps to the target") == [5000] * 3
+    assert values(COMMUNICATION.table(group), "kB per iteration") == [8, 8]
+
+
+def test_every_table_of_the_page_has_one_csv_file_and_figures_come_with_their_intervals():
+    files = files_of(model_records(PAIR))
+    assert files["report.html"].count("<table") == sum(path.endswith(".csv") for path in files) - 1
+    threads = rows_of(files, "g.speedup")[1]
+    assert (threads["configuration"], threads["speedup"], threads["speedup_n"]) == ("threads", "1.82", "6")
+    assert {"speedup_low", "speedup_high", "speedup_confidence"} <= threads.keys()
+    assert rows_of(files, "commands")[0]["command"].startswith("prl train")
+
+
+def test_hosts_get_a_column_a_curve_and_a_bound_from_all_their_cores():
+    records = model_records(SWEEP + 'cells.far = { collect = "mpi", workers = 128, hosts = 2 }', seeds=3)
+    ranks = [{"host": host, "cpus": [cpu]} for host in "ab" for cpu in range(64)]
+    change(records, "far", hosts=["a", "b"], ranks=ranks, machine=MACHINE | {"usable_cores": 1})
+    group = group_of(records)
+    (far,) = figures.curves_of(group)[-1]
+    assert (far.estimates["speedup"].bound, far.estimates["speedup"].faults) == (128, ())
+    assert SPEEDUP.table(group).column("hosts")[-1] == 2
+
+
+def test_a_users_own_tables_and_comparisons_are_shown_and_their_text_stays_text():
+    records = model_records(PAIR + '"`a` $b$" = { n-epochs = 2 }' + OWN)
+    files = files_of(records)
+    assert [row["mode"] for row in rows_of(files, "paper")] == ["**one** <b>", "'=two | 2"]
+    assert rows_of(files, "comparison.rate")[0]["estimate"] == "10000"
+    assert all(text in files["report.html"] for text in ("**one** &lt;b&gt;", "`a` $b$", "For the &lt;paper&gt;"))
+    assert "For the <paper>" in printed(records)
+
+
+def test_a_page_shows_what_it_names_and_saves_its_other_tables():
+    page = '[page]\nfindings = ["The rate was {rate:g-serial whole value}.", "Unknown {rate:g-absent}."]'
+    files = files_of(model_records(PAIR + OWN.replace('comparison = "speedup"', 'comparison = "rate"') + page))
+    assert "The rate was 10,000." in files["report.md"] and "Unknown" not in files["report.md"].partition("<details")[0]
+    assert "<table" not in files["report.html"] and "tables/mine/paper.csv" in files
+
+
+def test_a_mode_has_its_common_name_unless_the_user_changed_something_else():
+    cells = """
+        [groups.g.cells]
+        serial = {}
+        a = { collect = "processes", workers = 2 }
+        threads-pipelined-1 = { collect = "threads", workers = 1, schedule = "pipelined", lag-correction = "decoupled" }
+        short-2 = { collect = "threads", workers = 2, n-epochs = 2 }
+    """
+    titles = [cell.title for cell in group_of(model_records(cells, seeds=1)).cells]
+    assert titles == ["serial", "processes (2 workers)", "pipelined threads (1 worker)", "short (2 workers)"]
+
+
+def test_a_command_to_paste_fits_a_terminal_and_spells_the_schedule_as_the_help_does():
+    command = train_command({"schedule": "free-running", "env-arg": [f"size{index}=a b" for index in range(9)]})
+    assert "--schedule async" in command and command.count("--env-arg 'size") == 9
+    assert 1 < len(command.splitlines()) and max(map(len, command.splitlines())) <= 98
+
+
+def test_latex_captions_name_the_environment():
+    files = files_of(model_records('groups.g.cells.serial = { env = "Acrobot-v1" }'), latex=True)
+    assert re.search(r"caption\{[A-Z].*Acrobot.*label\{tab:mine:g.speedup\}", files["tables/mine/g.speedup.tex"])
+
+
+def test_a_figure_fits_the_width_of_a_style():
+    group = group_of(model_records(PAIR, seeds=1))
+    with figure_options({"figure.figsize": (3.3, 2.2), "font.size": 8}):
+        (svg,) = Figure("curves", lambda: figures.learning_figure(group)).files().values()
+    assert 3 < float(re.search(rb'width="([\d.]+)pt', svg)[1]) / 72 <= 3.3
+
+
+@pytest.mark.parametrize(("high", "is_cut"), [(1.9, False), (500, True)])
+def test_an_interval_is_drawn_whole_or_ends_in_an_arrowhead(high, is_cut):
+    group = group_of(model_records(PAIR))
+    for cell in group.having("speedup"):
+        cell.estimates["speedup"] = replace(cell.estimates["speedup"], value=0.7, low=0.3, high=high)
+    (axes,) = figures.speed_figure(group).panels
+    assert (axes.get_xlim()[1] < high) == any(line.get_marker() == ">" for line in axes.lines) == is_cut
+
+
+@pytest.mark.parametrize("source", [PAIR, SWEEP])
+def test_the_speed_figure_names_its_baseline_and_its_caveats(source):
+    records = model_records(source, seeds=3)
+    change(records, "threads" if source == PAIR else "threads-64", oversubscribed=True)
+    drawing = figures.speed_figure(group_of(records)).drawing
+    texts = " ".join(text.get_text() for text in drawing.findobj(Text))
+    assert "over serial" in texts and "oversubscribed" in texts
+
+
+def test_a_mode_keeps_its_colour_and_any_number_of_curves_is_drawn():
+    others = "".join(f"epochs{count} = {{ n-epochs = {count} }}\n" for count in range(1, 15))
+    group = group_of(model_records(PAIR + others, seeds=1))
+    assert figures.colours_of(group.cells)["threads"] == MODE_COLOURS["threads"]
+    legends = [axes.get_legend() for axes in figures.learning_figure(group).panels]
+    labels = {text.get_text() for legend in filter(None, legends) for text in legend.get_texts()}
+    assert labels == {"target", *(cell.title for cell in group.cells)}

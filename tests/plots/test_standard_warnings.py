@@ -1,86 +1,104 @@
 """What the standard page warns of, and the rows that it marks."""
 
-from unittest import mock
+import re
 
 import pytest
-from model_study import PAIR, STEPS, SWEEP, blocks_of, change, column, curve, estimates_of, page_of, study_and_records
-from plots.pages.chosen import page_for_terminal
-from plots.pages.standard import page
-from plots.pages.standard.groups import groups_of
-from plots.pages.standard.tables import speed_table
-from plots.render.blocks import Caveat, Table
-from plots.render.files import figure_and_table_files
-from plots.render.text import plain
+from program import ROOT
+from standard_study import PAIR, STEPS, SWEEP, change, curve, files_of, group_of, model_records, printed, standard_page
+
+from prl.report.standard import provenance
+from prl.report.standard.page import remarks_table
+from prl.report.standard.tables import CONVERGENCE, SPEEDUP
 
 
-def test_the_terminal_tells_of_a_busy_machine_and_of_too_few_evaluations():
-    study, records = study_and_records(PAIR, seeds=1)
-    change(records, "serial", other_load=0.63, curve=curve([9, 9]))
-    with mock.patch("matplotlib.figure.Figure.savefig"):
-        printed = " ".join(page_for_terminal(page.blocks(study, None, records, None)).split())
-    assert "63 %" in printed and "5 evaluations" in printed
+def having(records, caveat):
+    return [cell.name.removeprefix("mine.g-") for cell in standard_page(records).caveats.get(caveat, ())]
 
 
-def test_seconds_to_a_target_from_different_sittings_are_marked():
-    _, records = study_and_records(PAIR + '[groups.g]\nshows = ["convergence"]', seeds=3)
-    change(records, "mpi", sitting="later")
-    assert [cell.name for cell in groups_of(records, "mine")[0].cells if cell.out_of_turn] == ["mine.g-mpi"]
+def test_a_sound_study_has_no_caveats():
+    assert standard_page(model_records(PAIR)).caveats == {}
 
 
-def test_only_a_speedup_above_its_bound_is_marked():
-    _, records = study_and_records(SWEEP)
-    for seed, run in records.runs["mine.g-threads-2"].items():
-        run["steps_per_second"] = 10_000 * (1.7 + 0.2 * seed)
-        run["seconds"]["collect"] = STEPS / run["steps_per_second"] - run["seconds"]["learn"]
-    assert not estimates_of(records, "threads-2")["speedup"].faults
-    (table,) = speed_table(groups_of(records, "mine")[0])
-    assert [row.cells[:2] for row in table.rows if "(b" in row.cells[0]] == [("threads (b)", "2")]
+def test_every_caveat_has_its_warning():
+    code = (ROOT / "python/prl/report/standard/caveats.py").read_text()
+    template = (ROOT / "plots/templates/standard/caveats.md.j2").read_text()
+    key = re.compile(r'^ +"([a-z ]+)": ', re.MULTILINE)
+    assert {*key.findall(code), "other tags"} == set(key.findall(template))
 
 
 @pytest.mark.parametrize(
-    ("fields", "remark"),
+    ("fields", "caveat"),
     [
         ({"counts": {"rounds": 10, "environment_steps": STEPS, "updates": 0}}, "no update"),
-        ({"curve": curve([0] * 10)}, "seeds missed the target"),
+        ({"counts": {"rounds": 10, "environment_steps": STEPS, "updates": 25}}, "other work"),
+        ({"counts": {"rounds": 10, "environment_steps": 40_000, "updates": 400}}, "other length"),
+        ({"curve": curve([0] * 10)}, "missed target"),
+        ({"curve": curve([9, 9])}, "few evaluations"),
         ({"curve": []}, "no return"),
+        ({"oversubscribed": True}, "oversubscribed"),
         ({"configuration": {"collect": "threads", "workers": 2, "seed": 1}}, "repeated seed"),
     ],
 )
-def test_a_warning_appears_when_it_applies_and_a_table_names_the_configuration(fields, remark):
-    study, records = study_and_records(PAIR, seeds=2)
-    before = [block for block in blocks_of(study, records) if isinstance(block, Caveat)]
-    assert len(before) == 1  # what the study left out
+def test_a_warning_appears_for_the_configuration_to_which_it_applies(fields, caveat):
+    records = model_records(PAIR, seeds=2)
     change(records, "threads", **fields)
-    blocks = blocks_of(study, records)
-    assert sum(isinstance(block, Caveat) for block in blocks) > len(before)
-    ((row,),) = (block.rows for block in blocks if isinstance(block, Table) and block.id == "mine.g.remarks")
-    assert row.cells[0].startswith("threads") and remark in row.cells[-1]
+    assert having(records, caveat) == ["threads"]
+    assert caveat in files_of(records)["report.md"].lower() and caveat in " ".join(printed(records).lower().split())
 
 
-def printed(study, records):
-    return " ".join(page_for_terminal(blocks_of(study, records)).split())
+def test_a_table_carries_its_caveats_into_csv_and_latex():
+    records = model_records(PAIR, seeds=2)
+    change(records, "threads", counts={"rounds": 10, "environment_steps": 40_000, "updates": 400})
+    assert CONVERGENCE.table(group_of(records)).column("caveats") == ["", "other length", ""]
+    files = files_of(records, latex=True)
+    assert all("other length" in files[f"tables/mine/g.convergence.{suffix}"] for suffix in ("csv", "tex"))
 
 
-def caveats(study, records):
-    return plain(" ".join(block.text for block in blocks_of(study, records) if isinstance(block, Caveat)))
+@pytest.mark.parametrize(("seeds", "is_busy"), [((1,), False), ((1, 2, 3), True)])
+def test_the_machine_was_busy_if_a_quarter_of_the_runs_were_disturbed(seeds, is_busy):
+    records = model_records(PAIR, seeds=4)
+    for cell, runs in records.runs.items():
+        for seed, run in runs.items():
+            run["other_load"] = 0.63 if cell.endswith("serial") and seed in seeds else 0.0
+    assert provenance.was_busy(records, records.runs) == ("was busy" in printed(records)) == is_busy
+
+
+def test_seconds_to_a_target_from_different_sittings_are_marked():
+    records = model_records(PAIR + '[groups.g]\nshows = ["convergence"]', seeds=3)
+    change(records, "mpi", sitting="later")
+    assert having(records, "out of turn") == ["mpi"]
+
+
+def test_only_a_speedup_above_its_bound_is_marked():
+    records = model_records(SWEEP)
+    for seed, run in records.runs["mine.g-threads-2"].items():
+        run["steps_per_second"] = 10_000 * (1.7 + 0.2 * seed)
+        run["seconds"]["collect"] = STEPS / run["steps_per_second"] - run["seconds"]["learn"]
+    assert having(records, "above its bound") == ["threads-2"]
 
 
 def test_each_distinct_warning_of_the_runs_is_shown_once_with_its_configurations():
-    study, records = study_and_records(PAIR, seeds=2)
-    assert "warnings" not in caveats(study, records)
+    records = model_records(PAIR, seeds=2)
+    assert "warnings" not in printed(records)
     change(records, "mpi", warnings=["2 workers on 1 usable cores: no verdict on scaling", "**noise** has no seed"])
     for seed, run in records.runs["mine.g-serial"].items():
         run["warnings"] = ["**noise** has no seed", f"a reward of {seed}e+09 is huge"]
-    assert "warnings" in caveats(study, records)
-    text = printed(study, records)
-    assert (text.count("**noise** has no seed"), text.count("is huge"), text.count("no verdict")) == (1, 1, 0)
-    assert column(page_of(study, records)[1]["mine.warnings"], "configurations") == ["g-serial and g-mpi", "g-serial"]
+    assert standard_page(records).warnings_table.column("configurations") == ["g-serial, g-mpi", "g-serial"]
+    assert "warnings" in printed(records) and "**noise** has no seed" in files_of(records)["report.html"]
+
+
+def test_a_baseline_that_did_not_run_is_named_with_its_reason_and_nothing_is_compared():
+    records = model_records(PAIR)
+    del records.runs["mine.g-serial"]
+    records.missing["mine.g-serial"] = "the *simulator* crashed"
+    assert "speedup" not in SPEEDUP.table(group_of(records)).columns
+    assert having(records, "no baseline") == ["threads", "mpi"]
+    assert "the *simulator* crashed" in printed(records)
 
 
 @pytest.mark.parametrize(
     ("fields", "settings", "episodes", "is_marked"),
     [
-        ({"simulator": "Python 3.11"}, {}, 0, True),
         ({"simulator": "Python 3.11"}, {}, 63, True),
         ({"simulator": "Python 3.11"}, {}, 64, False),
         ({"simulator": "Python 3.11"}, {"stagger_resets": True}, 5, False),
@@ -90,58 +108,35 @@ def test_each_distinct_warning_of_the_runs_is_shown_once_with_its_configurations
     ],
 )
 def test_a_timing_without_its_share_of_resets_is_marked(fields, settings, episodes, is_marked):
-    study, records = study_and_records(PAIR, seeds=1)
+    records = model_records(PAIR, seeds=1)
     run = records.runs["mine.g-serial"][1]
     run.update(fields)
     run["configuration"].update(settings)
     run["counts"]["episodes"] = episodes
-    table = page_of(study, records)[1]["mine.g.speedup"]
-    assert ("(r)" in table.rows[0].cells[0]) == ("resets" in table.title) == is_marked
-    assert ("resets" in caveats(study, records)) == is_marked
-
-
-@pytest.mark.parametrize(("steps", "is_marked"), [(10_240, False), (40_000, True)])
-def test_the_table_and_its_latex_caption_tell_of_trainings_of_another_length(steps, is_marked):
-    study, records = study_and_records(PAIR, seeds=2)
-    change(records, "threads", counts={"rounds": 10, "environment_steps": steps, "updates": steps / 100})
-    table = page_of(study, records)[1]["mine.g.final_return"]
-    latex = figure_and_table_files("mine", [table], latex=True)["tables/mine/mine.g.final_return.tex"]
-    assert ("threads (l)" in latex) == ("another length" in latex) == ("40,000" in latex) == is_marked
-    assert ("length" in caveats(study, records)) == is_marked
+    assert having(records, "few resets") == ["serial"] * is_marked
 
 
 @pytest.mark.parametrize(("keys", "is_warned"), [("", True), ('scaling = "weak"\n', False)])
 def test_a_problem_that_grows_is_not_called_strong_scaling(keys, is_warned):
     cells = 'cells = { serial = { envs = 4 }, two = { collect = "threads", workers = 2, envs = 8 } }'
-    assert ("not strong scaling" in caveats(*study_and_records(f"[groups.g]\n{keys}{cells}", seeds=1))) == is_warned
-
-
-@pytest.mark.parametrize(("mean", "is_named"), [(1.1e-4, False), (1.35e-4, True), (1.1e-3, True)])
-def test_uneven_steps_are_named_with_their_percentiles(mean, is_named):
-    study, records = study_and_records(PAIR, seeds=1)
-    times = {"count": STEPS, "mean": mean, "median": 1e-4, "p99": 0.02, "max": 0.1}
-    change(records, "serial", accounting={"step_seconds": times})
-    assert ("uneven" in caveats(study, records)) == ("20.0 ms" in printed(study, records)) == is_named
-
-
-def test_steps_of_nanoseconds_are_not_called_uneven():
-    study, records = study_and_records(PAIR, seeds=1)
-    times = {"count": STEPS, "mean": 3e-7, "median": 3e-8, "p99": 1e-6, "max": 0.004}
-    change(records, "serial", accounting={"step_seconds": times})
-    assert "uneven" not in caveats(study, records)
+    assert having(model_records(f"[groups.g]\n{keys}{cells}", seeds=1), "not strong scaling") == ["two"] * is_warned
 
 
 @pytest.mark.parametrize(
-    ("fields", "p99", "is_named"),
+    ("times", "fields", "is_named"),
     [
-        ({"other_load": 0.5}, 0.02, False),
-        ({"oversubscribed": True}, 0.02, False),
-        ({}, 2e-4, False),
-        ({"other_load": 0.01}, 2e-4, True),
+        ({"mean": 1.1e-4}, {}, False),
+        ({"mean": 1.35e-4}, {}, True),
+        ({"mean": 3e-7, "median": 3e-8, "p99": 1e-6}, {}, False),
+        ({}, {"other_load": 0.5}, False),
+        ({}, {"oversubscribed": True}, False),
+        ({"p99": 2e-4}, {}, False),
+        ({"p99": 2e-4}, {"other_load": 0.01}, True),
     ],
 )
-def test_steps_that_lost_their_core_are_not_called_uneven(fields, p99, is_named):
-    study, records = study_and_records(PAIR, seeds=1)
-    times = {"count": STEPS, "mean": 1.1e-3, "median": 1e-4, "p99": p99, "max": 0.1}
+def test_steps_are_called_uneven_unless_they_are_tiny_or_lost_their_core(times, fields, is_named):
+    records = model_records(PAIR, seeds=1)
+    times = {"count": STEPS, "mean": 1.1e-3, "median": 1e-4, "p99": 0.02, "max": 0.1} | times
     change(records, "serial", accounting={"step_seconds": times}, **fields)
-    assert ("uneven" in caveats(study, records)) == is_named
+    assert having(records, "uneven steps") == ["serial"] * is_named
+    assert ("longest step" in remarks_table(group_of(records)).columns) == is_named

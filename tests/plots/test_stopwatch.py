@@ -5,10 +5,10 @@ import json
 import shutil
 
 import pytest
-from prl.report.records.method import Method
 from program import PRL
 
-from prl.report.command import write_report
+from prl.measuring.estimates import paired_ratio
+from prl.report.writing import write_report
 from prl.study import reproduce
 from prl.study.planning.study import load_study
 from prl.study.quantities import QUANTITIES
@@ -59,7 +59,7 @@ def redraw(measured, tmp_path, no_drawing):
             record["seconds"]["evaluated_at"] = [at_target + 0.5 * later for later in range(-1, 5)]
             path.write_text(json.dumps(record))
         printed = write_report(records, tmp_path / "out")
-        (table,) = (tmp_path / "out/tables").rglob("*stopwatch_speedup.csv")
+        (table,) = (tmp_path / "out/tables").rglob("pole.speedup.csv")
         return list(csv.DictReader(table.read_text().splitlines())), printed
 
     return redrawn
@@ -75,27 +75,27 @@ def test_a_run_stops_at_the_target_and_its_clock_lies_between_its_training_time_
 
 def test_a_row_with_the_serial_digest_is_paired_by_seed_and_any_other_is_compared_by_medians(redraw):
     rows, printed = redraw()
-    assert [float(row["launch_seconds"]) for row in rows] == pytest.approx([8, 4, 2])
+    assert [float(row["seconds from launch to target"]) for row in rows] == pytest.approx([8, 4, 2])
     # Pairs would give the last row 8, as the median of 0.2, 8 and 20.
-    assert [float(row["launch_speedup"]) for row in rows[1:]] == pytest.approx([2, 4])
+    assert [float(row["speedup to the target"]) for row in rows[1:]] == pytest.approx([2, 4])
     assert all(title in printed for title in ("Speedup", "Convergence", "Communication"))
 
 
 def test_a_row_in_which_most_seeds_miss_has_no_figure(redraw):
     rows, printed = redraw(missing={("all-reduce", 1), ("all-reduce", 2)})
-    assert rows[-1]["launch_speedup_low"] == rows[-1]["launch_seconds_high"] == ""
+    assert rows[-1]["speedup to the target_low"] == "" and rows[-1]["seconds from launch to target"] in ("", "inf")
     assert "not reached" in printed
 
 
 def test_identical_runs_that_both_miss_are_compared_by_their_times_to_the_last_evaluation(redraw):
     rows, _ = redraw(missing={("serial", 1), ("threads", 1)})
     # The seeds give (4 + 2) / (2 + 2), 2 and 4. A tie of 1 in the first one's place would widen the interval.
-    assert float(rows[1]["launch_speedup_low"]) == pytest.approx(Method().ratio([6, 8, 40], [4, 4, 10]).low, 1e-3)
+    assert float(rows[1]["speedup to the target_low"]) == pytest.approx(paired_ratio([6, 8, 40], [4, 4, 10]).low, abs=0.01)
 
 
 def test_the_serial_run_is_the_baseline_even_beside_a_command(tmp_path):
     source = STUDY.replace("serial = {}", 'script = { command = "true {seed}" }\nserial = {}')
-    study = load_study(tmp_path / "timed.toml", outside=True, source=source)
+    study = load_study(tmp_path / "timed.toml", source=source)
     assert {name for comparison in study.comparisons for name in comparison.baseline} == {"timed.pole-serial"}
 
 
@@ -119,4 +119,4 @@ def test_the_clock_of_a_command_includes_its_start_up():
 )
 def test_a_stopwatch_that_could_not_be_read_is_refused(tmp_path, old, new, named):
     with pytest.raises(ValueError, match=named):
-        load_study(tmp_path / "timed.toml", outside=True, source=STUDY.replace(old, new))
+        load_study(tmp_path / "timed.toml", source=STUDY.replace(old, new))

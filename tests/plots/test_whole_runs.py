@@ -9,7 +9,7 @@ from itertools import pairwise
 import pytest
 from program import PRL
 
-from prl.report.command import write_report
+from prl.report.writing import write_report
 from prl.study import reproduce
 from prl.study.planning.study import load_study
 from prl.study.quantities import evaluation_times, whole_run_seconds
@@ -27,6 +27,7 @@ serial = {}
 threads = { collect = "threads", workers = 2 }
 learners = { collect = "threads", workers = 2, agreement = "all-reduce" }
 """
+LIMIT = "limit by Amdahl's law"
 SECONDS = {"serial": [10, 40], "threads": [8, 25], "learners": [5, 20]}
 
 
@@ -65,7 +66,7 @@ def redraw(measured, tmp_path, no_drawing):
         plan["failures"] = {run["record"]: "no memory" for run in plan["runs"] if run["cell"] == f"timed.pole-{failed}"}
         (records / "plan.json").write_text(json.dumps(plan))
         printed = write_report(records, tmp_path / "out")
-        (table,) = (tmp_path / "out/tables").rglob("*stopwatch_runs.csv")
+        (table,) = (tmp_path / "out/tables").rglob("pole.whole_runs.csv")
         return list(csv.DictReader(table.read_text().splitlines())), printed
 
     return redrawn
@@ -92,17 +93,17 @@ def test_the_clock_stands_still_between_a_runs_turns():
 @pytest.mark.parametrize(("repetitions", "serial_seconds"), [(1, 10), (2, 20)])
 def test_the_speedup_is_the_ratio_of_the_two_times_and_one_run_has_no_interval(redraw, repetitions, serial_seconds):
     (serial, *others), _ = redraw(repetitions)
-    assert float(serial["run_seconds"]) == pytest.approx(serial_seconds)
+    assert float(serial["seconds"]) == pytest.approx(serial_seconds)
     for row in others:
-        assert float(row["run_speedup"]) == pytest.approx(serial_seconds / float(row["run_seconds"]), rel=1e-4)
-        assert bool(row["run_speedup_low"]) == (repetitions > 1)
+        assert float(row["speedup"]) == pytest.approx(serial_seconds / float(row["seconds"]), abs=0.006)
+        assert bool(row.get("speedup_low")) == (repetitions > 1)
 
 
 def test_only_a_row_with_the_serial_weights_has_a_limit_by_amdahls_law(redraw):
-    (serial, threads, learners), printed = redraw(1)
-    assert float(threads["run_limit"]) == pytest.approx(1 / (0.6 / 2 + 0.25 + 0.1 / 2 + 0.05), rel=1e-4)
-    assert serial["digest"] == threads["digest"] != learners["digest"]
-    assert learners["run_limit"] == "" and printed.count("other weights") == 1
+    (serial, threads, learners), _ = redraw(1)
+    assert float(threads[LIMIT]) == pytest.approx(1 / (0.6 / 2 + 0.25 + 0.1 / 2 + 0.05), abs=0.006)
+    assert [row["mode"] for row in (serial, threads)] == ["serial", "threads"]
+    assert learners[LIMIT] == "" and "other weights" in learners["mode"]
 
 
 @pytest.mark.parametrize(
@@ -130,7 +131,7 @@ def test_a_seed_that_misses_the_target_is_named_and_its_whole_runs_are_compared(
 
     (_, threads, _), printed = redraw(1, miss)
     (title,) = (line for line in printed.splitlines() if "seed 7" in line and "--seed" not in line)
-    assert "missed" in title and float(threads["run_speedup"]) == pytest.approx(10 / 8)
+    assert "missed" in title and float(threads["speedup"]) == pytest.approx(10 / 8)
 
 
 def test_a_row_that_learns_otherwise_and_misses_the_target_gets_no_speedup(redraw):
@@ -139,15 +140,15 @@ def test_a_row_that_learns_otherwise_and_misses_the_target_gets_no_speedup(redra
             record["curve"][-1]["evaluation_return"] = 0
 
     (_, threads, learners), printed = redraw(1, miss)
-    assert threads["run_speedup"] and not learners["run_speedup"] and "missed" in printed
+    assert threads["speedup"] and not learners["speedup"] and "missed" in printed
 
 
 @pytest.mark.parametrize("failed", ["serial", "threads"])
 def test_a_failed_row_says_so_and_no_other_row_takes_the_place_of_the_serial_run(redraw, failed):
-    (_, threads, learners), printed = redraw(2, failed=failed)
-    assert not threads["run_speedup"] and bool(learners["run_speedup"]) == (failed != "serial")
+    (_, learners), printed = redraw(2, failed=failed)
+    assert bool(learners["speedup"]) == (failed != "serial")
     (command,) = (line for line in printed.replace("\\\n", "").splitlines() if "prl train" in line)
-    assert re.search(f"^{failed} +failed", printed, re.MULTILINE) and "--collect" not in command
+    assert re.search(f"^Not run: {failed} .no memory", printed, re.MULTILINE) and "--collect" not in command
 
 
 @pytest.mark.parametrize(
@@ -160,7 +161,7 @@ def test_a_failed_row_says_so_and_no_other_row_takes_the_place_of_the_serial_run
 )
 def test_rows_that_cannot_train_one_seed_in_turns_are_refused(tmp_path, old, new, named):
     with pytest.raises(ValueError, match=named):
-        load_study(tmp_path / "timed.toml", outside=True, source=STUDY.replace(old, new))
+        load_study(tmp_path / "timed.toml", source=STUDY.replace(old, new))
 
 
 def test_a_row_names_an_option_that_only_the_baseline_has(measured, tmp_path, no_drawing):

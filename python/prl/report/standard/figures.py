@@ -80,8 +80,11 @@ def phases_figure(training: Training, inches: float = 8.2) -> Canvas | None:
 def curves_of(group: Group) -> list[list[Cell]]:
     """The configurations with a speedup, as one list for each mode, baseline and number of hosts."""
     curves = defaultdict(list)
+    spanning = [(cell.label, cell.workers) for cell in group.having("speedup") if cell.hosts > 1]
+    # A sweep that takes more hosts as it grows is one curve.
+    grows = len(set(spanning)) == len(spanning)
     for cell in group.having("speedup"):
-        curves[cell.label, cell.baseline, cell.hosts].append(cell)
+        curves[cell.label, cell.baseline, cell.hosts > 1 if grows else cell.hosts].append(cell)
     return [sorted(cells, key=lambda cell: cell.workers) for cells in curves.values()]
 
 
@@ -103,7 +106,8 @@ def _scaling_figure(group: Group, curves: list[list[Cell]], quantity: str) -> Ca
         colour = colours[curve[0].label]
         notes = dict.fromkeys(note for cell in curve for note in caveats.of_speed(group, cell))
         notes.pop("oversubscribed", None)
-        name = curve[0].label + (f" on {curve[0].hosts} hosts" if curve[0].hosts > 1 else "")
+        hosts = " to ".join(dict.fromkeys(str(cell.hosts) for cell in (curve[0], curve[-1])))
+        name = curve[0].label if hosts == "1" else f"{curve[0].label} on {hosts} hosts"
         points = {group.baseline_of(curve[0]).workers: 1.0} if len(curve) > 1 else {}
         points |= {cell.workers: cell.estimates["speedup"].value for cell in curve}
         axes.plot(*zip(*sorted(points.items()), strict=True), color=colour, linestyle=dashes)

@@ -12,6 +12,7 @@ import numpy as np
 from prl.losses import LOSS_NAMES
 from prl.records import return_key
 from prl.report import numbers, tables
+from prl.report.estimates.losses import has_losses
 from prl.report.standard import caveats, losses
 from prl.report.standard.groups import Cell, Group
 from prl.report.tables import Code, Row, Table
@@ -108,10 +109,11 @@ class Kind:
     rows: Sequence[str]  # a configuration has a row if it has an estimate of one of these comparisons
     columns: dict[str, Column]
     caveats: Callable[[Group, Cell], list[str]] = caveats.of_time
+    is_complete: Callable[[Cell], bool] = lambda cell: True
     on_screen: dict[str, Column] = field(default_factory=dict)  # narrower forms of some columns, for a terminal
 
     def cells(self, group: Group) -> list[Cell]:
-        return group.having(*self.rows)
+        return [cell for cell in group.having(*self.rows) if self.is_complete(cell)]
 
     def groups(self, groups: Sequence[Group]) -> list[Group]:
         """Those of the groups that have rows."""
@@ -209,6 +211,7 @@ OVERHEADS = Kind(
         "what may help": lambda group, cell: losses.remedy_for(cell),
     },
     caveats.of_speed,
+    is_complete=lambda cell: has_losses(cell.estimates),
 )
 PHASES = Kind(
     "phases",
