@@ -95,7 +95,10 @@ def _fresh_return(study: StudyResults, serial: Cell) -> list[Entry]:
     """The final policy's return on new start states, from the untimed run that ended with the timed runs' weights."""
     for run in study.runs(f"fresh-{serial.configuration['algorithm']}"):
         if run["parameters_digest"] == serial.record["parameters_digest"]:
-            return [float(run["final_evaluation"]["mean"]), numbers.number(run["final_evaluation"]["standard_error"], 2)]
+            return [
+                float(run["final_evaluation"]["mean"]),
+                numbers.number(run["final_evaluation"]["standard_error"], 2),
+            ]
     return [None, None]
 
 

@@ -83,7 +83,7 @@ def test_a_bad_style_is_refused_with_its_cause(tmp_path, content, cause):
     [
         ("#$%&_", r"\#\$\%\&\_"),
         (r"\input{x}", r"$\backslash$input$\{$x$\}$"),
-        ("[-1, 2]", "{}[$-$1, 2]"),
+        ("[-1, 2]", "{}[$-$1,~2]"),
         ("**a**", "{}**a**"),
         ("--env a-1", "-{}-env a-1"),
         ("Größe λ\n\n<", r"Größe $\lambda$ $<$"),

@@ -96,7 +96,7 @@ def test_a_mode_has_its_common_name_unless_the_user_changed_something_else():
 def test_a_command_to_paste_fits_a_terminal_and_spells_the_schedule_as_the_help_does():
     command = train_command({"schedule": "free-running", "env-arg": [f"size{index}=a b" for index in range(9)]})
     assert "--schedule async" in command and command.count("--env-arg 'size") == 9
-    assert 1 < len(command.splitlines()) and max(map(len, command.splitlines())) <= 98
+    assert len(command.splitlines()) > 1 and max(map(len, command.splitlines())) <= 98
 
 
 def test_latex_captions_name_the_environment():

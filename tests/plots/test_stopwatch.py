@@ -7,7 +7,7 @@ import shutil
 import pytest
 from program import PRL
 
-from prl.measuring.estimates import paired_ratio
+from prl.measuring.estimates import speedup
 from prl.report.writing import write_report
 from prl.study import reproduce
 from prl.study.planning.study import load_study
@@ -90,7 +90,7 @@ def test_a_row_in_which_most_seeds_miss_has_no_figure(redraw):
 def test_identical_runs_that_both_miss_are_compared_by_their_times_to_the_last_evaluation(redraw):
     rows, _ = redraw(missing={("serial", 1), ("threads", 1)})
     # The seeds give (4 + 2) / (2 + 2), 2 and 4. A tie of 1 in the first one's place would widen the interval.
-    assert float(rows[1]["speedup to the target_low"]) == pytest.approx(paired_ratio([6, 8, 40], [4, 4, 10]).low, abs=0.01)
+    assert float(rows[1]["speedup to the target_low"]) == pytest.approx(speedup([6, 8, 40], [4, 4, 10]).low, abs=0.01)
 
 
 def test_the_serial_run_is_the_baseline_even_beside_a_command(tmp_path):

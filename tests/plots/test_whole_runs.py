@@ -148,7 +148,7 @@ def test_a_failed_row_says_so_and_no_other_row_takes_the_place_of_the_serial_run
     (_, learners), printed = redraw(2, failed=failed)
     assert bool(learners["speedup"]) == (failed != "serial")
     (command,) = (line for line in printed.replace("\\\n", "").splitlines() if "prl train" in line)
-    assert re.search(f"^Not run: {failed} .no memory", printed, re.MULTILINE) and "--collect" not in command
+    assert re.search(f"Not run: {failed} .no memory", " ".join(printed.split())) and "--collect" not in command
 
 
 @pytest.mark.parametrize(

@@ -5,12 +5,12 @@ from dataclasses import replace
 
 import pytest
 from matplotlib import pyplot as plt
+from prl.suite.plots import algorithms
 from standard_study import values
 
 from prl.report.pages import markdown_text
 from prl.report.results import Results
 from prl.study.quantities import evaluation_steps
-from prl.suite.plots import algorithms
 
 
 @pytest.fixture

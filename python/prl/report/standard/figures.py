@@ -200,7 +200,9 @@ def _alike(group: Group) -> list[tuple[str, str, list[Cell]]]:
             # A command names no environment, and would otherwise never share a panel with prl.
             alike[keys[0], "" if group.commands else cell.configuration.get("environment", "")].append(cell)
     size = len(OTHER_COLOURS)
-    return [(*kind, cells[first : first + size]) for kind, cells in alike.items() for first in range(0, len(cells), size)]
+    return [
+        (*kind, cells[first : first + size]) for kind, cells in alike.items() for first in range(0, len(cells), size)
+    ]
 
 
 def learning_figure(group: Group) -> Canvas | None:

@@ -44,5 +44,7 @@ def remedy_for(cell: Cell) -> str:
 def limited(group: Group, preferred: Cell | None = None) -> Cell | None:
     """The row whose overhead the answer names: the `preferred` one, or else that with the highest sound speedup."""
     sound = [cell for cell in group.with_losses if not (cell.oversubscribed or cell.estimates["speedup"].faults)]
-    cell = preferred if preferred in sound else max(sound, key=lambda cell: cell.estimates["speedup"].value, default=None)
+    cell = (
+        preferred if preferred in sound else max(sound, key=lambda cell: cell.estimates["speedup"].value, default=None)
+    )
     return cell if cell and cell.estimates["speedup"].value < losses_in(cell.estimates).ideal else None

@@ -137,7 +137,9 @@ class StandardPage:
             notes = ["oversubscribed"] if found.oversubscribed else []
             notes += ["unbeaten"] if found.subject in winners else []
             notes += ["the baseline is unbeaten"] if found.baseline in winners else []
-            rows.append(Row([self._short(found.subject), self._short(found.baseline), found, found.n, ", ".join(notes)]))
+            rows.append(
+                Row([self._short(found.subject), self._short(found.baseline), found, found.n, ", ".join(notes)])
+            )
         planned = dict.fromkeys(subject for subject, _ in declaration.rows(self.study.records.plan["cells"]))
         absent = [name for name in planned if name not in {found.subject for found in estimates}]
         return rows + [Row([self._short(name)], not_run="runs or their quantity are missing") for name in absent]

@@ -262,6 +262,8 @@ def sources_table(group: Group) -> Table:
     rows = []
     for cell in group.commands:
         run = cell.record
-        rows.append(Row([cell.title, Code(run["command"]), run["steps_from"], _returns_from(group, cell), unit_words(run)]))
+        rows.append(
+            Row([cell.title, Code(run["command"]), run["steps_from"], _returns_from(group, cell), unit_words(run)])
+        )
     columns = ("configuration", "first run", "steps from", "returns from", "unit of the steps")
     return Table(f"{group.name}.sources", columns, rows, folder=group.study.name)
