@@ -10,7 +10,7 @@ import argparse
 import math
 import os
 
-from experiments.subjects.launch import RESOURCES
+from experiments.subjects.launch import RESOURCES, Document
 from experiments.subjects.local_ray import confine, local_ray
 
 # Before ray is imported: no progress bars or advice in our output.
@@ -25,7 +25,6 @@ from ray.rllib.algorithms.ppo import PPOConfig  # noqa: E402
 from ray.rllib.core.rl_module.default_model_config import DefaultModelConfig  # noqa: E402
 
 from benchmarks.peers.command_line import Work, run_peer  # noqa: E402
-from experiments.subjects.launch import Document
 from benchmarks.peers.evaluation import Evaluation  # noqa: E402
 from benchmarks.peers.fast_preset import FAST, FastPreset  # noqa: E402
 from benchmarks.peers.training import GOALS, STEPS_PER_ROUND, CountedRounds, Search  # noqa: E402
