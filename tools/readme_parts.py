@@ -2,22 +2,27 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
 
+import numpy as np
+
+from benchmarks.compare.groups import read_measured
+from benchmarks.compare.lines import Line as ComparedLine
 from prl.records import Record
-from prl.report import numbers
 from prl.report.estimates.measured import Measured
 from prl.report.figures import Figure
+from prl.report.figures.canvas import Canvas
+from prl.report.figures.curves import Line, Panel, lines_figure
+from prl.report.figures.drawing import mode_colour
 from prl.report.pages import screen_text
+from prl.report.records import describe_machine
 from prl.report.records.archive import unpacked
 from prl.report.results import Results, StudyResults
-from prl.report.standard.figures import learning_figure
-from prl.report.standard.groups import groups_of
 from prl.report.tables import Cell, Row, Table, number_in
+from prl.study.quantities import evaluation_returns, evaluation_times
 from prl.study.running.freshness import read_json
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -27,6 +32,7 @@ COMPARE_SAMPLES = next(_REFERENCE.glob("compare-*"), _REFERENCE / "compare-MACHI
 _ADVICE = _REFERENCE / "bench-amd-epyc-avx2-2-cores/advice-example.json"
 _QUICK_WIDTH = 80
 _MOST_WORKERS = 16
+_CURVE_POINTS = 200
 _SEED_ROWS = ("serial", "all-reduce", "Stable-Baselines3")
 
 
@@ -68,27 +74,24 @@ def comparisons(folder: Path = COMPARE_SAMPLES) -> list[Record]:
     return documents
 
 
-def _speedup(line: Record) -> Measured | None:
-    if line["value"] is None:
-        return None
-    low, high = line["interval"] or (math.nan, math.nan)
-    return Measured(line["value"], low, high, line["n"], id=f"{line['peer']}: {line['work']}")
+@cache
+def _library_lines() -> list[ComparedLine]:
+    with unpacked(COMPARE_SAMPLES) as files:
+        return list(read_measured("selection", files).lines)
 
 
 def library_speedups() -> dict[str, Measured]:
     """By their ids, which have the form 'LIBRARY: WORK'."""
-    speedups = (_speedup(line) for document in comparisons() for line in document["lines"])
-    return {speedup.id: speedup for speedup in speedups if speedup}
+    ratios = {f"{line.peer}: {line.work}": line.ratio for line in _library_lines()}
+    return {name: Measured(ratio.value, ratio.low, ratio.high, ratio.n) for name, ratio in ratios.items() if ratio}
 
 
 def libraries_table() -> Table:
     rows = []
-    for line in (line for document in comparisons() for line in document["lines"]):
-        library = ", ".join(filter(None, [line["peer"], line["peer_variant"]]))
-        speedup = numbers.number(_speedup(line))
-        figure: Cell = f"{speedup} ({line['caveat']})" if line["caveat"] else speedup
-        rows.append(Row([line["work"], library, line["own"], line["other"], figure, line["n"], line["own_variant"]]))
-    rows.sort(key=lambda row: str(row.cells[0]))
+    for line in sorted(_library_lines(), key=lambda line: line.work):
+        library = ", ".join(filter(None, [line.peer, line.peer_variant]))
+        pairs = line.ratio.n if line.ratio else 0
+        rows.append(Row([line.work, library, line.own, line.other, line.ratio, pairs, line.own_variant]))
     columns = ["work", "compared with", "prl, steps/s", "library, steps/s", "prl's speedup", "pairs", "prl's mode"]
     return Table("libraries", columns, rows)
 
@@ -105,8 +108,24 @@ def advice() -> Record:
     return read_json(_ADVICE, "advice")
 
 
+def _median_return(label: str, runs: Sequence[Record]) -> Line:
+    """The band spans the quartiles. A seed keeps its last return, and the line ends when half of them have stopped."""
+    curves = [(evaluation_times(run), evaluation_returns(run)) for run in runs]
+    start = np.median([times[0] for times, _ in curves])
+    end = np.median([times[-1] for times, _ in curves])
+    seconds = np.geomspace(start, end, _CURVE_POINTS)
+    low, middle, high = np.quantile([np.interp(seconds, *curve) for curve in curves], (0.25, 0.5, 0.75), axis=0)
+    return Line(f"{label}, {len(runs)} seeds", mode_colour(label), seconds, middle, band=(low, high))
+
+
+def _draw_seeds(stopwatch: Results) -> Canvas:
+    study = stopwatch.studies["stopwatch"]
+    lines = [_median_return(row, study.runs(f"cheetah_seeds-{row}")) for row in _SEED_ROWS]
+    target = float(study.definition("cheetah_seeds-serial")["options"]["stop-at-return"])
+    across = f"seconds from the launch (logarithmic), on {describe_machine(stopwatch.plan)}"
+    return lines_figure([Panel(lines, target, xlabel=across, xscale="log", ylabel="median evaluation return")])
+
+
 def seeds_figure(stopwatch: Results) -> bytes:
     """The SVG file of the return on HalfCheetah, from the stopwatch's rows that have many seeds."""
-    (group,) = (group for group in groups_of(stopwatch.studies["stopwatch"]) if group.name == "cheetah_seeds")
-    cells = tuple(cell for cell in group.cells if cell.name.partition("-")[2] in _SEED_ROWS)
-    return Figure("stopwatch", partial(learning_figure, replace(group, cells=cells))).files()["figures/stopwatch.svg"]
+    return Figure("stopwatch", partial(_draw_seeds, stopwatch)).files()["figures/stopwatch.svg"]
