@@ -134,9 +134,8 @@ def mean_lag(record: Record) -> float:
 
 @measures(kinds.TIME_SHARE)
 def share_at_server(record: Record) -> float:
-    return _server_traffic(record, "transfer_seconds") / float(
-        record["seconds"]["collect"] + record["seconds"]["learn"]
-    )
+    seconds = float(record["seconds"]["collect"] + record["seconds"]["learn"])
+    return _server_traffic(record, "transfer_seconds") / seconds
 
 
 def _error_line(runs: Sequence[Record], axis: str, label: str, colour: str) -> Line:

@@ -10,7 +10,7 @@ import synthetic
 from prl.suite.plots.many_workers import samples_per_update
 from program import PRL, ROOT
 
-from prl.report.writing import opened, write_report
+from prl.report.command import main
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build
 from prl.study.planning.profile import load_profile
@@ -114,18 +114,19 @@ def test_the_search_keeps_the_default_against_a_lead_within_the_seeds_scatter():
 
 
 @pytest.mark.parametrize("rows", [7, 12])
-def test_the_figure_has_a_line_for_each_row_of_an_edited_table(rows, tmp_path):
+def test_the_figure_has_a_line_for_each_row_of_an_edited_table(rows, tmp_path, monkeypatch):
     stored = ROOT / "results/reference/many_workers"
     labels = [f"my method {number}" for number in range(7, rows + 1)]
     added = "".join(f'{{ name = "server-{{workers}}", label = "{label}" }},' for label in labels)
     control = '{ name = "control-{workers}"'
     edited = tmp_path / "many_workers.toml"
     edited.write_text(STUDY.source.replace(control, added + control, 1))
-    write_report(stored, tmp_path / "out", only=["many_workers"], study_file=edited)
-    assert (tmp_path / "out/figures/many_workers.returns.svg").is_file()
-    with opened(stored, edited) as results:
-        canvas = results.studies["many_workers"].item("returns").draw()
-    names = {text.get_text(): text for text in canvas.panels[0].texts}
+    drawings = []
+    monkeypatch.setattr("matplotlib.figure.Figure.savefig", lambda drawing, *_, **__: drawings.append(drawing))
+    monkeypatch.setattr("os.sched_getaffinity", lambda _: {0})  # so that the page is drawn in this process
+    monkeypatch.setattr("prl.statistics._RESAMPLES", 100)
+    assert main([str(stored), "--study", str(edited), "--output", str(tmp_path / "out")]) == 0
+    names = {text.get_text(): text for text in drawings[0].axes[0].texts}
     assert set(labels) < names.keys()
     assert len({text.get_color() for text in names.values()}) == len(names)
     heights = sorted(text.get_position()[1] for text in names.values())
