@@ -26,7 +26,7 @@ def _document(folder: Path) -> dict[str, Any]:
 
 def _is_of_plan(document: dict[str, Any], plan: dict[str, Any]) -> bool:
     is_same_build = document.get("build") == plan["build"] and document.get("machine") == plan["machine"]
-    return is_same_build and document.get("profile") == plan["profile"]["name"]
+    return bool(is_same_build and document.get("profile") == plan["profile"]["name"])
 
 
 def earlier_estimates(plan: dict[str, Any], own: Iterable[Path], output: Path | None = None) -> dict[str, Entry]:

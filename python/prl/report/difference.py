@@ -195,7 +195,9 @@ class Difference:
             if a.baseline and baselines[a.comparison, a.subject] == 1:
                 configuration = configuration.partition("/")[0]
             if (a.depends_on == "seed") == of_learning:
-                rows.append(Row([comparison, configuration, *(numbers.number(side, interval=False) for side in (a, b))]))
+                rows.append(
+                    Row([comparison, configuration, *(numbers.number(side, interval=False) for side in (a, b))])
+                )
         return Table("figures", ["comparison", "configuration", "A", "B"], rows)
 
     @property

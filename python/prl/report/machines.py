@@ -116,7 +116,9 @@ class Workload:
             for machine, marker in zip(self.groups, cycle(MARKERS)):
                 cells = [cell for owner, cell in entries if owner is machine and not cell.estimates["speedup"].faults]
                 points = {cell.workers: cell.estimates["speedup"] for cell in cells}
-                lines.append(line_through(legend_label(machine.name), colours[machine], points, f"{marker}-", bars=True))
+                lines.append(
+                    line_through(legend_label(machine.name), colours[machine], points, f"{marker}-", bars=True)
+                )
             title = textwrap.fill(legend_label(mode), 36)
             workers = sorted({cell.workers for _, cell in entries})
             panels.append(Panel(lines, title=title, xscale="log", xticks=workers, xlabel="workers", ylabel="speedup"))
@@ -202,7 +204,9 @@ def _page_data(machines: Sequence[Machine], only: Sequence[str]) -> dict[str, An
         "machines": machines,
         "machines_table": _machines_table(machines),
         "shared": shared,
-        "unshared": {machine: [work.id for work in workloads if list(work.groups) == [machine]] for machine in machines},
+        "unshared": {
+            machine: [work.id for work in workloads if list(work.groups) == [machine]] for machine in machines
+        },
         "headlines": headlines,
         "headline_table": headline_table(headlines.items()),
         "has_other_code": len({machine.results.plan["build"].get("source_digest") for machine in machines}) > 1,

@@ -128,7 +128,8 @@ class StudyResults:
             if view.file == name:
                 return filled_table(view, self)
         for drawn in self.file.function_tables:
-            if drawn.id == name and (table := self.call(drawn.function, **drawn.arguments)) is not None:
+            table: Table | None = self.call(drawn.function, **drawn.arguments) if drawn.id == name else None
+            if table is not None:
                 return replace(table, id=name, title=drawn.text, folder=self.name)
         return None
 

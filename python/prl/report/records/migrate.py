@@ -129,9 +129,10 @@ def _add_studies(plan: Plan, folder: Path) -> None:
     tried = [run for run in plan["runs"] if run["record"] in plan["failures"] or (folder / run["record"]).exists()]
     measured = {run["cell"] for run in tried}
     studies = plan.setdefault("studies", {})
-    for name, cells in cells_of.items():
-        if name in studies or name not in (plan.get("only_studies") or cells_of):
+    for name in plan.get("only_studies") or cells_of:
+        if name in studies:
             continue
+        cells = cells_of[name]
         if not _is_retired(name, cells):
             studies[name] = {"source": built_in_studies()[name].source, "built_in": True}
         elif any(cell["name"] in measured for cell in cells):
@@ -185,7 +186,9 @@ def _add_endings(plan: Plan, folder: Path) -> None:
         if paired := sorted(speeds[cell].keys() & speeds[against].keys()):
             ratio = speedup([speeds[cell][n] for n in paired], [speeds[against][n] for n in paired])
             ended = "answered" if may_stop(ratio, threshold) else "unanswered"
-            endings.append({"cell": cell, "against": against, "pairs": ratio.n, "tested_pairs": ratio.n, "ended": ended})
+            endings.append(
+                {"cell": cell, "against": against, "pairs": ratio.n, "tested_pairs": ratio.n, "ended": ended}
+            )
 
 
 def _add_calibration(plan: Plan, folder: Path) -> None:

@@ -29,7 +29,8 @@ def _configuration(planned: dict[str, Any]) -> Configuration:
     keys: dict[str, Any] = {key: tuple(value) if isinstance(value, list) else value for key, value in values.items()}
     if keys["record_kind"] != "train":
         keys["shows"] = ()  # The standard comparisons need a training's record.
-    return Configuration(**keys | {"options": tuple(planned["options"].items())})
+    keys["options"] = tuple(planned["options"].items())
+    return Configuration(**keys)
 
 
 def _comparisons(plan: Plan, name: str, of_today: Iterable[Declaration]) -> tuple[Declaration, ...]:

@@ -134,14 +134,16 @@ class EarlierPlan:
         return merged
 
     def _keep_studies(self, written: Plan, plan: Plan, present: set[str]) -> None:
-        """A study keeps its earlier entry while all its records are stale, if its new file lacks some of their cells."""
+        """A study keeps its earlier file while all its records are stale, if the new one lacks some of their cells."""
         cells = written["cells"]
         stale = {cell for origin in written["stale"] for cell in origin["cells"]}
         fresh = {run["cell"] for run in written["runs"] if run["record"] in present} - stale
         unknown = {cells[name]["study"] for name in stale if name in cells and name not in plan["cells"]}
         # A user's file is what the user wants to see.
         kept = unknown - {cells[name]["study"] for name in fresh} - set(plan.get("only_studies", ()))
-        written["studies"] = plan["studies"] | {name: entry for name, entry in self._plan["studies"].items() if name in kept}
+        written["studies"] = plan["studies"] | {
+            name: entry for name, entry in self._plan["studies"].items() if name in kept
+        }
         earlier = [entry for entry in self._plan.get("comparisons", ()) if entry["study"] in kept]
         written["comparisons"] = [*plan["comparisons"], *earlier]
 

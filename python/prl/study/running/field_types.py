@@ -1,6 +1,6 @@
 """The types of the fields that the report reads, in each kind of record.
 
-A shape is a type, a list that holds the shape of all elements, or a dict of shapes by field. The single field "*" stands
+A shape is a type, a list that holds the shape of all elements, or a dict of shapes by field. The field "*" stands
 for all fields, and one that ends in "?" may be null. A field may be absent, and unknown ones are ignored.
 """
 
