@@ -61,7 +61,7 @@ def remarks_table(group: Group) -> Table:
 def _settings_of(cell: Cell) -> dict[str, Any]:
     configuration = cell.configuration
     network = " ".join([network_name(configuration), *configuration.get("network_arguments", ())]).strip()
-    return configuration | configuration.get("hyperparameters", {}) | {"network": network}
+    return {**configuration, **configuration.get("hyperparameters", {}), "network": network}
 
 
 class StandardPage:
@@ -88,7 +88,8 @@ class StandardPage:
         """Those of the runs, if `--env` chose them itself."""
         if not (self.is_of_problem and self.groups) or "preset" in study_options(self.groups[0]):
             return []
-        return sorted({cell.configuration.get("preset") for group in self.groups for cell in group.measured} - {None})
+        presets = {cell.configuration.get("preset") for group in self.groups for cell in group.measured}
+        return sorted(filter(None, presets))
 
     @property
     def lacks_gpu(self) -> bool:

@@ -67,6 +67,11 @@ def missing_records(records: RecordSet, only: str = "") -> list[str]:
     return missing
 
 
+def failed_cells(study: StudyResults) -> list[str]:
+    failures = study.records.plan["failures"]
+    return list(dict.fromkeys(run["cell"] for run in _planned_runs(study) if run["record"] in failures))
+
+
 def was_busy(records: RecordSet, cells: Iterable[str]) -> bool:
     """Whether other programs disturbed at least a quarter of these configurations' timed runs."""
     timed = [cell for cell in set(cells) if records.plan["cells"][cell].get("timed")]

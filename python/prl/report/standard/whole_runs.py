@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from prl.modes import with_usual_spelling
-from prl.report import numbers
+from prl.report import numbers, tables
 from prl.report.estimates.measured import Measured
 from prl.report.results import StudyResults
 from prl.report.standard.commands import planned_run, wrapped
@@ -152,7 +152,7 @@ class Training:
         estimates = run.cell.estimates
         transfer = estimates.get("transfer_share")
         options = self.added_options(run.cell)
-        cells = [
+        cells: list[tables.Cell] = [
             run.label,
             numbers.number(estimates["run_seconds"], _DIGITS_OF_SECONDS, interval=False),
             numbers.fixed(run.speedup, 2),
