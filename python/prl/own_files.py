@@ -11,10 +11,7 @@ from pathlib import Path
 from prl.errors import Error
 
 # A later command may replace a document of these kinds. A run's record only shows that the folder is prl's.
-_REPLACED_KINDS = (
-    *("calibration", "comparison", "estimates", "limits", "modes"),
-    *("plan", "regression check", "speed targets", "verdicts"),
-)
+_REPLACED_KINDS = ("calibration", "comparison", "estimates", "limits", "plan", "regression check", "verdicts")
 _RECORD_KINDS = ("train", "command", "tune", "subject", "hosts", "simulation")
 _SVG_MARK = b'\n<g id="figure_1">'  # prl removes Matplotlib's indentation
 
@@ -33,7 +30,7 @@ def _is_own_json(content: bytes, kinds: tuple[str, ...]) -> bool:
             return True
         case {"context": dict(context), "benchmarks": list(), **others} if not others:
             return "source_digest" in context or "other_load" in context
-        case [{"script": _, "right": _}, *_]:  # benchmarks/diagnosis
+        case [{"script": _, "right": _}, *_]:  # tests/quality/diagnosis
             return True
     return False
 

@@ -6,14 +6,12 @@ import copy
 import json
 import shlex
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
 import synthetic
 
 from prl.study.machine.build import Build
-from prl.study.planning.runs import planned_run
 from prl.study.running.freshness import RecordError, digest_of_sources, is_fresh, read_run_record, record_name, remove_stale, write_json
 
 ARGUMENTS = shlex.split(
@@ -160,7 +158,7 @@ def test_sources_of_the_first_release_are_found_where_they_lie_today(released, t
 def test_adding_libtorch_outdates_only_the_runs_that_may_load_it(options, stays_fresh):
     def record(**libraries):
         words = [*ARGUMENTS, *options.split()]
-        return planned_run(SimpleNamespace(name="cell"), 1, words, 1.0, build(libraries=libraries)).record
+        return record_name("cell", 1, words, build(libraries=libraries).identity_for(words))
 
     assert (record(libtorch="", mpi="4") == record(libtorch="2.13.0", mpi="4")) == stays_fresh
     assert record(libtorch="", mpi="4") != record(libtorch="", mpi="5")

@@ -16,7 +16,7 @@ from prl.study.running.earlier_plan import EarlierPlan
 from prl.study.running.freshness import RecordError
 
 STORED = ROOT / "tests/stored"
-# The value, the interval and the runs of each estimate that 0.8.0 computes, by archive.
+# The value, the interval and the runs of each estimate by archive (tests/stored/README.md).
 VALUES = json.loads(lzma.decompress((STORED / "values.json.xz").read_bytes()))
 pytestmark = pytest.mark.usefixtures("no_drawing")
 
@@ -161,6 +161,12 @@ def test_a_plan_of_a_later_release_is_refused(earlier_design):
         migrate.read_plan(earlier_design / "records")
 
 
-def test_only_a_moved_module_gets_advice():
-    assert "prl.study.kinds" in migrate.import_advice(ModuleNotFoundError(name="experiments.criteria"))
-    assert not migrate.import_advice(ModuleNotFoundError(name="experiment"))
+@pytest.mark.parametrize("name", ["built_in", "own_study"])
+def test_a_plan_with_its_studies_is_drawn_whole(tmp_path, name):
+    archive = STORED / f"plan-2/{name}.tar.xz"
+    write_report(archive, tmp_path)
+    with opened(archive) as results:
+        (study,) = results.studies.values()
+        assert not study.missing_functions
+        tables = [view.file for view in study.file.views if study.item(view.file)]
+    assert tables and all((tmp_path / f"tables/{study.name}/{table}.csv").is_file() for table in tables)

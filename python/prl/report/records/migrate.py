@@ -51,10 +51,6 @@ _MOVED_FUNCTIONS = {
 }
 _DROPPED_OF_STUDY = ("amounts", "headline")
 _DROPPED_OF_CELL = ("near_cores", "serves_claims", "headline_replicates")
-_MOVED_MODULES = {
-    "experiments.criteria.kinds": "prl.study.kinds",
-    "experiments.criteria.quantities": "prl.study.quantities",
-}
 _PAGE_MARK = b"--confirmed-bg"  # a colour that only the style sheet of older pages has
 
 
@@ -244,14 +240,6 @@ def study_data(source: str) -> dict[str, Any]:
     for table in _tables_in(data.get("table")):
         table.pop("experiment", None)
     return data
-
-
-def import_advice(error: BaseException) -> str:
-    """What to import in place of a module that a user's function names and that has moved, or ''."""
-    missing = error.name if isinstance(error, ModuleNotFoundError) else None
-    if not missing or not any(f"{old}.".startswith(f"{missing}.") for old in _MOVED_MODULES):
-        return ""
-    return "import " + ", and ".join(f"{new} in place of {old}" for old, new in _MOVED_MODULES.items())
 
 
 def _is_drawn_by_prl(figure: Path) -> bool:
