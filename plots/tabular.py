@@ -41,11 +41,6 @@ def subset_error(record: Record) -> float:
     return float(record["own_error"]) / float(record["optimum"]["largest_value"])
 
 
-@measures(DEVIATION)
-def relative_error(record: Record) -> float:
-    return float(record["error"]) / float(record["optimum"]["largest_value"])
-
-
 @measures(SECONDS)
 def learning_seconds(record: Record) -> float:
     """Until the error that was asked for was reached, or the whole run where it was not."""

@@ -29,12 +29,6 @@ def round_seconds(record: Record) -> float:
     return counted_seconds(record) / rounds_of(record)
 
 
-@measures(TIME_SHARE)
-def learning_share(record: Record) -> float:
-    """The share of the time that goes into learning, which rollout workers cannot divide."""
-    return counted_seconds(record, "learn") / counted_seconds(record)
-
-
 def per_round(record: Record, purpose: str, key: str) -> float:
     """`key`: bytes, messages, transfer_seconds or waiting_seconds."""
     return float(record["communication"][purpose][key]) / rounds_of(record)
