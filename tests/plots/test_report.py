@@ -10,16 +10,23 @@ from pathlib import Path
 import pytest
 from markdown_it import MarkdownIt
 from program import PRL
-from small_task import REPORT_CELLS, execute_at_once, small_task
+from small_task import FinishedChild, small_task
 
+from prl.errors import Error
+from prl.report.command import main
 from prl.report.records import load_records
 from prl.report.writing import opened, write_report
+from prl.study.reproduce import run_task
+
+CELLS = [f"wait.{name}" for name in ("serial", "processes-4", "mpi-2", "mpi-4", "mpi-8")]
 
 
 @pytest.fixture(scope="module")
 def records(tmp_path_factory: pytest.TempPathFactory) -> Path:
     output = tmp_path_factory.mktemp("results")
-    execute_at_once(small_task(output, REPORT_CELLS, launches=4, learning_seeds=4))
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("prl.study.running.execution.Child", FinishedChild)
+        assert not run_task(small_task(output, CELLS, launches=4))
     return output / "records"
 
 
@@ -37,8 +44,11 @@ def copied(records: Path, tmp_path: Path) -> Path:
     return Path(shutil.copytree(records, tmp_path / "records"))
 
 
-def prl_report(*words: object) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([PRL, "report", *map(str, words)], capture_output=True, text=True, check=False)
+def refusal(*words: object) -> str:
+    with pytest.raises(Error) as raised:
+        main(list(map(str, words)))
+    assert raised.value.status == 2
+    return str(raised.value)
 
 
 def files(folder: Path) -> dict[str, bytes]:
@@ -48,7 +58,7 @@ def files(folder: Path) -> dict[str, bytes]:
 def test_the_same_records_give_the_same_bytes(report: Path, copied: Path, tmp_path: Path) -> None:
     """In another process, from another folder, and beside a file that the plan does not name."""
     (copied / "wait.serial.9-0123456789.json").write_text("{")
-    assert prl_report(copied, "--output", tmp_path / "again").returncode == 0
+    subprocess.run([PRL, "report", copied, "--output", tmp_path / "again"], check=True, capture_output=True)
     first, again = files(report), files(tmp_path / "again")
     assert {"report.html", "run.html", "claims.html", "studies/ppo.md", "estimates.json"} <= first.keys() == again.keys()
     assert [name for name in first if first[name] != again[name]] == []
@@ -71,14 +81,14 @@ def test_the_model_machine_is_found_again(records: Path) -> None:
 def test_a_torn_record_is_refused_by_name(copied: Path, tmp_path: Path) -> None:
     torn = next(copied.glob("wait.mpi-4.1-*.json"))
     torn.write_text(torn.read_text()[:100])
-    ended = prl_report(copied, "--output", tmp_path / "report")
-    assert ended.returncode == 2 and torn.name in ended.stderr and ended.stderr.count("\n") == 1
+    error = refusal(copied, "--output", tmp_path / "report")
+    assert torn.name in error and "\n" not in error
     assert not (tmp_path / "report").exists()
 
 
 def test_only_an_empty_folder_gets_the_advice_to_measure(tmp_path: Path) -> None:
-    assert "make reproduce" in prl_report(tmp_path).stderr
-    error = prl_report(tmp_path / "mistyped").stderr
+    assert "make reproduce" in refusal(tmp_path)
+    error = refusal(tmp_path / "mistyped")
     assert "mistyped" in error and "make reproduce" not in error
 
 
