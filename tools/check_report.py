@@ -23,8 +23,9 @@ def missing(results: Results) -> list[str]:
     for study in results.studies.values():
         if results.plan["profile"]["name"] in study.file.on_request_in and not study.is_measured:
             continue
+        files = {view.id: view.file for view in study.file.views}
         for name in study.file.tables:
-            table = study.item(name)
+            table = study.item(files.get(name, name))
             if not (isinstance(table, Table) and table):
                 found.append(f"{study.name}: {name}")
     return found
@@ -32,7 +33,7 @@ def missing(results: Results) -> list[str]:
 
 def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="check_report", description=__doc__.splitlines()[0])
-    parser.add_argument("--profile", default="default")
+    parser.add_argument("--profile", default="smoke", help="the smoke profile runs every table (default)")
     parser.add_argument("--report", type=Path, help="the results folder (default: results/PROFILE)")
     options = parser.parse_args(arguments)
     try:

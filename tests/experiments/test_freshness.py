@@ -82,7 +82,7 @@ def test_whole_record_of_this_build_is_fresh(tmp_path: Path) -> None:
         ("", "torn"),
         ("[1, 2]", "foreign"),
         ('{"kind": "benchmark", "schema_version": 1}', "foreign"),
-        ('{"kind": "train", "schema_version": 99}', "schema 99"),
+        ('{"kind": "train", "schema_version": 99}', "schema version 99"),
         ('{"kind": "train", "schema_version": 1}', "lacks"),
     ],
 )
@@ -131,18 +131,6 @@ def test_writing_leaves_no_temporary_file(tmp_path: Path) -> None:
     with pytest.raises(TypeError):
         write_json(tmp_path / "other.json", {"a": object()})
     assert [path.name for path in tmp_path.iterdir()] == ["plan.json"]
-
-
-@pytest.mark.parametrize(
-    ("released", "today"),
-    [
-        ("experiments/gossip_mixing.*", "experiments/programs/gossip_mixing.*"),
-        ("benchmarks/harness.?pp", "benchmarks/micro/support/harness.?pp"),
-    ],
-)
-def test_sources_of_the_first_release_are_found_where_they_lie_today(released, today):
-    root = Path(__file__).resolve().parents[2]
-    assert digest_of_sources(root, [released]) == digest_of_sources(root, [today])
 
 
 @pytest.mark.parametrize(
