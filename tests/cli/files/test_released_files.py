@@ -16,12 +16,12 @@ from benchmarks.coverage import recorded_ratios
 from prl.bench.limits.document import read_limits
 from benchmarks.regress.history import append_line, read_history
 from benchmarks.regress.record import read_base
-from plots.ppo.timing import rate
 from prl.advice.answer import text, text_of
 from prl.advice.page import page
 from prl.diagnosis import answer
 from prl.diagnosis.page import page as page_of_diagnosis
 from prl.modes import with_usual_names
+from prl.study.quantities import QUANTITIES
 from prl.study.running import freshness
 from tools.readme import REFERENCE
 
@@ -169,7 +169,7 @@ def test_a_table_has_the_return_of_its_final_evaluation(tmp_path):
 def test_trainer_advice_is_shown_and_a_subject_record_opens():
     advice = prl.load_record(THIRD / "trainer-advice.json")
     assert advice["advised"]["code"] in text(advice) and advice["advised"]["mode"] in page(advice)
-    assert rate(freshness.read_measurement(THIRD / "subject.json", "subject")) > 0
+    assert QUANTITIES["steps_per_second"](freshness.read_measurement(THIRD / "subject.json", "subject")) > 0
 
 
 @pytest.mark.parametrize("release", [FOURTH, FIFTH], ids=lambda release: release.name)
