@@ -39,7 +39,7 @@ def measured(tmp_path_factory):
         cells = [shortened(cell) for cell in study.cells if cell.group in SHORTER and "mpi" not in cell.name]
         studies.append(replace(study, cells=tuple(cells)))
     profile = replace(task.profile, calibration_rounds=1)
-    assert not reproduce.execute(replace(task, profile=profile, studies=tuple(studies), deadline=math.inf))
+    assert not reproduce.run_task(replace(task, profile=profile, studies=tuple(studies), deadline=math.inf))
     # Reports refuse the stand-in's timings.
     for path in task.records.glob("*gpu*.json"):
         path.write_text(path.read_text().replace("Stand-in", "Renamed"))
