@@ -102,7 +102,9 @@ def _scaling_figure(group: Group, curves: list[list[Cell]], quantity: str) -> Ca
     heights = [1.0, counts[-1] / first, *(cell.estimates["speedup"].value for cell in cells)]
     axes.set(xlabel="workers", ylabel=quantity, xlim=(first / 1.1, counts[-1] * 1.1))
     axes.set_ylim(min(heights) / 1.5, max(heights) * 1.2)
-    for curve, marker, dashes in zip(curves, cycle(MARKERS), cycle(DASHES)):
+    # Modes with equal speedups lie on each other, so each curve has smaller markers than the one below it.
+    sizes = np.linspace(4 + min(7, 2 * len(curves)), 4, len(curves))
+    for curve, size, marker, dashes in zip(curves, sizes, cycle(MARKERS), cycle(DASHES), strict=False):
         colour = colours[curve[0].label]
         notes = dict.fromkeys(note for cell in curve for note in caveats.of_speed(group, cell))
         notes.pop("oversubscribed", None)
@@ -118,7 +120,7 @@ def _scaling_figure(group: Group, curves: list[list[Cell]], quantity: str) -> Ca
             axes.plot(*zip(*ends, strict=True), color=colour, linewidth=1)
             mark_cut_interval(axes, ends, colour)
             face = "none" if cell.oversubscribed else colour
-            axes.plot(cell.workers, speedup.value, marker, color=colour, markerfacecolor=face)
+            axes.plot(cell.workers, speedup.value, marker, color=colour, markerfacecolor=face, markersize=size)
     if any(cell.oversubscribed for cell in cells):
         axes.plot([], [], "o", color=BLACK, markerfacecolor="none", label="hollow: oversubscribed")
     axes.set_xticks(counts, map(str, counts))
@@ -226,6 +228,7 @@ def learning_figure(group: Group) -> Canvas | None:
                 runs = [cell.record] if is_unseeded(cell.record) else list(cell.runs.values())
                 look = {"color": colours[cell.label], "linestyle": dashes, "marker": marker, "markersize": 4}
                 look["markevery"] = (0.2 * (place + 0.5) / len(cells), 0.2)
+                look["zorder"] = 2 + DASHES.index(dashes) / 10  # A solid line on top would hide the others.
                 look["label"] = _label(cell.title, caveats.of_learning(group, cell))
                 _draw_seeds(axes, runs, axis, key, look)
             targets = {cell.target for cell in cells} - {None} if key != "error" else set()
