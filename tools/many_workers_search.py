@@ -16,7 +16,8 @@ from pathlib import Path
 
 from prl.statistics import bootstrap, interquartile_mean
 from prl.study.machine.build import Build, describe_build
-from prl.study.planning.study import StudyCell, built_in_studies
+from prl.study.planning.configuration import Configuration
+from prl.study.planning.study import built_in_studies
 from prl.study.quantities import QUANTITIES
 from prl.study.running.expected_digests import record_of_run
 from prl.study.running.freshness import record_name, write_whole
@@ -54,7 +55,7 @@ def chosen(returns: dict[Setting, list[float]], default: Setting) -> Setting:
     return best(candidates)
 
 
-def final_return(cell: StudyCell, setting: Setting, seed: int, build: Build, folder: Path) -> float:
+def final_return(cell: Configuration, setting: Setting, seed: int, build: Build, folder: Path) -> float:
     rate, batch = setting
     options = dict(cell.options) | {"learning-rate": str(rate), "seed": str(seed)}
     if cell.workers == 1 and cell.group == "ppo":
@@ -69,7 +70,7 @@ def final_return(cell: StudyCell, setting: Setting, seed: int, build: Build, fol
     return float(path.read_text())
 
 
-def search(cell: StudyCell, build: Build, folder: Path) -> dict[Setting, list[float]]:
+def search(cell: Configuration, build: Build, folder: Path) -> dict[Setting, list[float]]:
     returns: dict[Setting, list[float]] = {}
     centre = DEFAULTS[cell.group]
     with ThreadPoolExecutor(build.real_cores) as pool:

@@ -23,7 +23,11 @@ from prl.study.quantities import QUANTITIES
 from prl.study.running import expected_digests
 
 STUDY = study_named("algorithms")
-TRAININGS = STUDY.parameters["trainings"]
+# A training's group is the study's own, unless its name has a study.
+TRAININGS = [
+    entry | {"group": entry["group"] if "." in entry["group"] else f"algorithms.{entry['group']}"}
+    for entry in STUDY.parameters["trainings"]
+]
 SERIAL = {
     cell.name.removesuffix("-serial"): cell
     for cell in (*STUDY.cells, *study_named("stopwatch").cells)

@@ -8,7 +8,6 @@ from small_task import status_of
 from program import PRL
 
 from prl.report.writing import write_report
-from prl.report.records import RecordSet
 from prl.study import reproduce
 from prl.study.planning.study import load_study
 from prl.study.quantities import QUANTITIES
@@ -81,17 +80,12 @@ def test_the_gain_compares_the_same_whole_turns_and_the_slowest_copy_sets_each_t
     assert QUANTITIES["slowest_copy_gain"](copies, serial) == pytest.approx(2 * 6 / (4 + 6))
 
 
-@pytest.mark.parametrize("cores", [2, 3])
-def test_the_report_gives_the_gain_of_copies_with_cores_and_does_not_rank_them(
-    records, tmp_path, monkeypatch, no_drawing, cores
-):
-    monkeypatch.setattr(RecordSet, "usable_cores", cores)
+def test_the_report_gives_the_gain_of_copies_and_does_not_rank_them(records, tmp_path, no_drawing):
     gain = QUANTITIES["copies_gain"](record_of(records, "copies")[1], record_of(records, "serial")[1])
-    printed = " ".join(write_report(records, tmp_path).split())
-    assert "independent" in printed
-    assert (f"{gain:.2f}" in printed.partition("independent")[2].partition(",")[0]) == (cores == 3)
-    (table,) = (tmp_path / "tables").rglob("*stopwatch_runs.csv")
-    assert "copies" not in table.read_text()
+    write_report(records, tmp_path)
+    estimates = {row["id"]: row for row in json.loads((tmp_path / "estimates.json").read_text())["estimates"]}
+    assert estimates["mine.copies_gain:pole-copies/pole-serial"]["value"] == pytest.approx(gain)
+    assert [name for name in estimates if "run_speedup" in name] == ["mine.run_speedup:pole-threads/pole-serial"]
 
 
 @pytest.mark.parametrize(

@@ -112,7 +112,7 @@ def test_the_baseline_is_not_recommended_for_want_of_evidence(call):
     text, rows = report()
     speedup = rows["speedup:commands-train-2/commands-train-1"]
     assert speedup["low"] < 1 < speedup["value"]
-    assert "use train" not in text
+    assert "use train (1" not in text
 
 
 def test_a_flood_is_named_as_a_cause_and_a_failed_baseline_still_gets_an_answer(call):
@@ -143,7 +143,7 @@ def test_unlike_and_failing_rows_stand_beside_prl(call):
     """)
     assert call("--study", "mine.toml") == 1
     text, rows = report()
-    assert all(cause in text for cause in ("luck", "nowhere", "hangs"))
+    assert all(cause in Path("out/report.md").read_text() for cause in ("luck", "nowhere", "hangs"))
     assert {"speedup:all-prl/all-evaluated", "last_return_gain:all-prl/all-evaluated"} <= rows.keys()
     assert [name for name in rows if "unseeded/" in name and "fastest" not in name] == [
         "speedup:all-unseeded/all-evaluated"

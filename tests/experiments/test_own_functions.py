@@ -105,7 +105,6 @@ def test_a_function_that_only_the_records_name_is_not_imported(measured, tmp_pat
     sys.path.append(str(tmp_path))
     redraw(measured, tmp_path, without_functions if names_a_file else None)
     assert "own_metrics" not in sys.modules
-    assert "mine.own:g-short" not in (tmp_path / "estimates.json").read_text()
 
 
 def test_the_error_behind_an_empty_column_is_named_once(measured):

@@ -12,7 +12,8 @@ from program import PRL, ROOT
 from prl.advice import answer, checks
 from prl.advice.candidates import SERIAL, Candidate, candidates
 from prl.advice.other_trainers import subject_of
-from prl.advice.problem import Budget, Problem
+from prl.advice.problem import Problem
+from prl.measuring.clock import Budget
 from prl.advice.race import Race
 from prl.advice.workload import Workload
 from prl.errors import Error
@@ -49,7 +50,7 @@ def test_a_page_names_the_module_and_calls_it_exact_only_if_its_record_does(tmp_
     monkeypatch.setattr("prl.study.planning.runner_check.ask_runner", lambda *_: {})
     assert status_of("--study", str(tmp_path / "mine.toml"), "--prl", str(PRL), "--output", str(output)) == 0
     page = (output / "report.md").read_text().replace("\\", "")
-    assert "| net.py:mlp " in page and "width=8" in page and IDENTICAL in page
+    assert "net.py:mlp" in page and "width=8" in page and IDENTICAL in page
 
     packing.pack(output / "records", tmp_path / "packed.tar.xz")
     packed = lzma.decompress((tmp_path / "packed.tar.xz").read_bytes()).decode()

@@ -13,7 +13,7 @@ from program import PRL
 from scripted_clock import ScriptedClock
 
 from prl.advice.candidates import candidates
-from prl.advice.problem import Budget
+from prl.measuring.clock import Budget
 from prl.advice.workload import Workload
 from prl.options import typed
 from prl.study.costs.calibration import StepCosts

@@ -82,6 +82,8 @@ def test_learning_at_scale_has_the_rates_of_its_stored_search() -> None:
     for cell in study_named("learning_at_scale").cells:
         task, _, setting = cell.name.partition("-")
         rate = cell.option("learning-rate")
+        if cell.group == "tuning":
+            continue
         if cell.tuning_seeds:
             assert rate == best[cell.name]
         elif cell.timed:

@@ -16,5 +16,5 @@ def records_of(runs, missing=None, studies=None, **plan):
 
 
 def study_results(source, runs, missing=None, **plan):
-    study = load_study(Path("mine.toml"), outside=True, source=source)
+    study = load_study(Path("mine.toml"), source=source)
     return Results(records_of(runs, missing, {"mine": study}, **plan)).studies["mine"]

@@ -53,7 +53,7 @@ def model_record(cell, seed):
 
 
 def study_and_records(source, seeds=6):
-    study = load_study(Path("mine.toml"), outside=True, source=source)
+    study = load_study(Path("mine.toml"), source=source)
     cells = {cell.name: cell.as_dict() for cell in study.cells_on(Build(Path("prl"), synthetic.BUILD, MACHINE, ()))}
     plan = {"cells": cells, "machine": MACHINE, "comparisons": list(map(asdict, study.comparisons))}
     plan["studies"] = {"mine": {"source": source, "left_out": ["No time for gossip."]}}

@@ -8,8 +8,7 @@ from pathlib import Path
 
 from prl.errors import Error
 from prl.launcher import Child
-from prl.measuring.clock import Budget as Budget
-from prl.measuring.clock import OutOfTime as OutOfTime
+from prl.measuring.clock import OutOfTime
 from prl.modes import MODE_OPTIONS, TABULAR
 from prl.options import given, without
 from prl.records import Record, load_record

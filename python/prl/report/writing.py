@@ -38,8 +38,7 @@ def opened(folder: Path, study_file: Path | None = None, output: Path | None = N
         records = replace(load_records(files, read_lazily), folder=files)
         if study_file:
             name = _stored_name(study_file, list(records.studies))
-            is_built_in = records.plan["studies"][name].get("built_in")
-            study = load_study(study_file, outside=not is_built_in, name=name)
+            study = load_study(study_file, name=name)
             records = replace(records, studies=records.studies | {name: study})
         own = [files, stored.parent] if stored.name.removesuffix(".tar.xz") == "records" else [files]
         yield Results(records, earlier_estimates(records.plan, own, output))

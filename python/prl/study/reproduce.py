@@ -130,7 +130,8 @@ def _report(task: Task, failures: dict[str, str]) -> int:
     if task.is_quick:
         packing.pack(task.records, task.output / packing.FILE_NAME)
         print(f"packed for sharing: {task.output / packing.FILE_NAME}\n")
-    print(write_report(task.records, task.output, printed=() if task.outside else task.only), flush=True)
+    printed = () if task.outside or task.is_quick else task.only
+    print(write_report(task.records, task.output, printed=printed), flush=True)
 
     check = DigestCheck() if task.outside else check_digests(task.records)
     if task.is_quick:

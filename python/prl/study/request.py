@@ -12,7 +12,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from prl.advice.command import seconds_of
-from prl.advice.problem import Budget
+from prl.measuring.clock import Budget
 from prl.executable import program
 from prl.modes import worker_counts
 from prl.study.command.request import CommandRequest

@@ -48,7 +48,7 @@ def _retired_study(plan: Plan, name: str) -> Study:
         # A group without a baseline has no standard comparisons.
         with suppress(ValueError):
             standard += standard_comparisons(name, [cell for cell in cells if cell.group == group])
-    study = stored_study(name, "", outside=True)
+    study = stored_study(name, "")
     title = plan["studies"][name].get("title", name)
     return replace(study, title=title, cells=cells, comparisons=_comparisons(plan, name, standard))
 
@@ -64,12 +64,12 @@ def _study(plan: Plan, name: str) -> Study:
             raise ValueError(f"plan.json: a configuration of the study {name} is damaged ({error!r})") from error
     source = entry.get("source", "")
     if entry.get("built_in"):
-        return stored_study(name, source, outside=False)
+        return stored_study(name, source)
     try:
         data = study_data(source)
     except ValueError as error:
         raise ValueError(f"plan.json: the stored file of the study {name} is not a study in TOML: {error}") from error
-    study = replace(stored_study(name, data, outside=True), source=source)
+    study = replace(stored_study(name, data), source=source)
     comparisons = _comparisons(plan, name, study.comparisons)
     return replace(study, comparisons=comparisons, left_out=tuple(entry.get("left_out", ())))
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from prl.advice.problem import Budget
+from prl.measuring.clock import Budget
 from prl.measuring.estimates import FEWEST
 from prl.records import COMMAND
 from prl.redaction import OMITTED, Redaction, rewritten, rewritten_study

@@ -109,8 +109,6 @@ class Runs(_Keys):
     unavailable: str | None = None
     only_with_gpu: bool | None = None
     when_oversubscribed: Count | None = None
-    near_cores: Any = None  # OLD
-    headline_replicates: Any = None  # OLD
 
 
 class Cell(Runs, Command):
@@ -161,7 +159,6 @@ class Group(Cell):
     blocking_share: Annotated[float, Field(ge=0, le=1), _give("a number from 0 to 1")] | None = None
     questions: list[Question] = []
     budget: Seconds | None = None
-    serves_claims: Any = None  # OLD
 
     @model_validator(mode="after")
     def _check(self) -> Self:
@@ -259,7 +256,6 @@ class DeclaredTable(_Keys):
     target: Annotated[int | float | str, _give("a number, or the name of a parameter")] | None = None
     oversubscribed: str | None = None
     for_each: list[Values] | None = None
-    experiment: Any = None  # OLD
 
 
 class FunctionTable(_Keys):
@@ -280,7 +276,6 @@ class Fold(_Keys):
     title: str
     text: str = ""
     shows: Texts = ()
-    criteria: Any = None  # OLD
 
 
 class Page(_Keys):
@@ -289,10 +284,6 @@ class Page(_Keys):
     method: Texts = ()
     fold: list[Fold] = []
     template: str = ""
-    figure: Any = None  # OLD
-    table: Any = None  # OLD
-    omits: Any = None  # OLD
-    also_open: Any = None  # OLD
 
 
 class StudyFile(_Keys):
@@ -323,9 +314,6 @@ class StudyFile(_Keys):
     tables: Texts = ()
     figure: list[Figure] = []
     page: Page | None = None
-    experiment: Any = None  # OLD
-    amounts: Any = None  # OLD
-    headline: Any = None  # OLD
 
 
 _Model = TypeVar("_Model", bound=_Keys)

@@ -49,9 +49,6 @@ def _shared_out(value: str, counts: dict[str, int]) -> str:
     return str(math.ceil(int(share[1]) / counts[share[2]])) if share else value
 
 
-StudyCell = Configuration  # OLD
-
-
 @dataclass(frozen=True)
 class Study:
     name: str
@@ -298,22 +295,12 @@ def _study_of(name: str, source: str, data: Table) -> Study:
     )
 
 
-def _old_form(name, data):  # OLD
-    if "profile_seeds" not in data:
-        data |= {"hosts": 1, "profile_seeds": True, "default_options": False, "pendulum_optimum": name == "ppo"}
-        for group in data.get("groups", {}).values():
-            group.setdefault("timed", "seconds" not in group and not any("seconds" in c for c in group["cells"].values()))
-    if "amounts" in data:
-        data["profiles"] = tomllib.loads((FOLDER.parent / "old_amounts.toml").read_text())[name]
-    return data
-
-
-def stored_study(name: str, source: str | Table, outside: bool = True) -> Study:
+def stored_study(name: str, source: str | Table) -> Study:
     """The study whose text, or parsed text, a plan keeps. Nothing that it names is imported. Raises ValueError."""
     try:
         if isinstance(source, str):
-            return _study_of(name, source, tomllib.loads(source) if outside else _old_form(name, tomllib.loads(source)))
-        return _study_of(name, "", source if outside else _old_form(name, source))
+            return _study_of(name, source, tomllib.loads(source))
+        return _study_of(name, "", source)
     except ValueError as error:
         raise ValueError(f"plan.json: the stored file of the study {name} is not a study in TOML: {error}") from error
 
@@ -348,13 +335,11 @@ def _runnable_study(path: Path, name: str, source: str, data: Table) -> Study:
     return study
 
 
-def load_study(path: Path, source: str | None = None, name: str = "", given: Any = None, outside: bool = True) -> Study:
+def load_study(path: Path, source: str | None = None, name: str = "", given: Any = None) -> Study:
     """The study in a file that the user has named, whose functions may then run. Raises ValueError.
 
     `source` stands for the file's text, and the options `given` hold the values that it omits.
     """
-    if not outside:  # OLD
-        return study_named(name or path.stem)
     with _naming(path):
         text = restored(path.read_text(encoding="utf-8-sig") if source is None else source, given)
         check_complete(text)
@@ -373,7 +358,7 @@ def load_study(path: Path, source: str | None = None, name: str = "", given: Any
 def _built_in_study(path: Path) -> Study:
     with _naming(path):
         source = path.read_text(encoding="utf-8-sig")
-        return _runnable_study(path, name_of_file(path), source, _old_form(path.stem, tomllib.loads(source)))
+        return _runnable_study(path, name_of_file(path), source, tomllib.loads(source))
 
 
 @cache

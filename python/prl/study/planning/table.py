@@ -11,7 +11,7 @@ import math
 import re
 import tomllib
 from collections.abc import Collection
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -58,7 +58,6 @@ class DeclaredTable:
     needs: tuple[str, ...]  # a row is shown as not run unless all these configurations ran
     oversubscribed: str  # the text that is added to the label of a row with more busy workers than cores
     parameters: Values  # the study's [parameters], and the table's `for_each` values
-    entry: Values = field(repr=False)  # the [[table]] as the study file has it
 
 
 @cache
@@ -187,7 +186,6 @@ def tables_of(study: str, entry: Values, parameters: Values, cells: Collection[s
             needs=(cell, *listed(table.get("needs", ()))),
             oversubscribed=table.get("oversubscribed", ""),
             parameters=values | parameters,
-            entry=entry,
         )
         tables.append(declared)
     return tables

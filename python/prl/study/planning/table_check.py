@@ -9,7 +9,7 @@ from typing import Any
 from prl.study.planning.comparison import Declaration
 from prl.study.planning.placeholders import PLACEHOLDER, fill
 from prl.study.planning.size_limit import MOST_TABLE_ENTRIES, check_count
-from prl.study.planning.study_file import check_names, listed
+from prl.study.planning.study_file import check_names
 from prl.study.planning.table import Column, DeclaredTable, Values, entry_count, is_planned, tables_of
 
 
@@ -20,11 +20,7 @@ def _check_row(table: DeclaredTable, row: Values, cells: Collection[str]) -> Non
     check_names("a row", "value", used, [*row, "workers"])
     check_names("a row's 'only'", "heading", row.get("only", ()), [column.heading for column in table.columns])
     # Rows from the study's parameters may have keys for its figures, and a column's function may read any key.
-    if (
-        "experiment" not in table.entry
-        and not table.parameters
-        and not any(column.function for column in table.columns)
-    ):
+    if not table.parameters and not any(column.function for column in table.columns):
         check_names("a row", "key", row, [*used, *table.parameters, "only", "strong"])
     short = [cell.removeprefix(table.prefix) for cell in cells]
     for name in (fill(template, row) for template in templates):
@@ -76,7 +72,7 @@ def load_tables(
     study: str, data: Mapping[str, Any], cells: Collection[str], comparisons: Sequence[Declaration]
 ) -> tuple[DeclaredTable, ...]:
     """The tables of a study's parsed file. Raises ValueError, which names the table."""
-    experiments = {entry["id"]: entry.get("parameters", {}) for entry in data.get("experiment", ())}
+    parameters = data.get("parameters", {})
     tables: list[DeclaredTable] = []
     taken = {(declaration.id, subject) for declaration in comparisons for subject in declaration.subjects}
     count = 0
@@ -84,8 +80,6 @@ def load_tables(
         if "function" in entry:
             continue
         try:
-            check_names("", "experiment", listed(entry.get("experiment", ())), experiments)
-            parameters = data.get("parameters", {}) | experiments.get(entry.get("experiment"), {})
             count += entry_count(entry, parameters)
             check_count(count, MOST_TABLE_ENTRIES, "entries in its tables", "'rows', 'columns' or 'for_each'")
             made = tables_of(study, entry, parameters, cells)

@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from prl.advice.phrases import duration
-from prl.advice.problem import Budget
+from prl.measuring.clock import Budget
 from prl.modes import BY_NETWORK, FEWEST_LAUNCHES, SYNCHRONOUS, is_tabular, takes_lag_correction
 from prl.options import given
 from prl.study.machine.build import Build

@@ -5,7 +5,8 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass, field, replace
 
-from prl.advice.problem import Budget, OutOfTime, Problem
+from prl.advice.problem import Problem
+from prl.measuring.clock import Budget, OutOfTime
 from prl.advice.workload import Workload, measure, steps_block
 from prl.errors import Error
 from prl.options import given

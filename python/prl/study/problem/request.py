@@ -15,7 +15,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from prl.advice.problem import Budget, OutOfTime
+from prl.measuring.clock import Budget, OutOfTime
 from prl.modes import MODE_OPTIONS, is_tabular, network_name
 from prl.options import given
 from prl.redaction import rewritten, rewritten_study

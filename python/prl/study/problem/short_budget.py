@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 
 from prl.advice.phrases import duration
-from prl.advice.problem import OutOfTime
+from prl.measuring.clock import OutOfTime
 from prl.modes import INTERPRETER_START_SECONDS
 from prl.records import Record
 

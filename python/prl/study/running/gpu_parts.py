@@ -97,7 +97,7 @@ def _run_study(options: argparse.Namespace, result: GpuResult) -> bool:
     records.mkdir(exist_ok=True)
     # The study writes its page from this copy when it has finished.
     (records / FILE_NAME).write_text(result.shared_text(taken_as_finished=_STUDY), encoding="utf-8")
-    command = [sys.executable, "-u", "-m", "prl.study.reproduce", "--only", STUDY, "--profile", options.profile]
+    command = [sys.executable, "-u", "-m", "prl", "reproduce", "--only", STUDY, "--profile", options.profile]
     command += [f"--prl={options.prl}", f"--output={result.output}"]
     child = subprocess.Popen(command)
     status = _INTERRUPTED
