@@ -9,9 +9,8 @@ import gymnasium
 import numpy as np
 import pytest
 import synthetic
-from prl.study.planning.task import Costs
-from small_task import task_of
 from program import PRL, ROOT
+from small_task import task_of
 
 from prl.modes import TABULAR
 from prl.report.records import load_records
@@ -19,6 +18,7 @@ from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build, describe_build
 from prl.study.planning.profile import load_profile
 from prl.study.planning.study import study_named
+from prl.study.planning.task import Costs
 from prl.study.quantities import QUANTITIES
 from prl.study.running import expected_digests
 

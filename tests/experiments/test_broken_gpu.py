@@ -4,8 +4,8 @@ import shutil
 import subprocess
 
 import pytest
-from small_task import status_of
 from program import PRL
+from small_task import status_of
 from stand_in import FOLDER
 
 from prl.study.machine.build import describe_build

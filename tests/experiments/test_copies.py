@@ -4,8 +4,8 @@ import json
 from itertools import pairwise
 
 import pytest
-from small_task import status_of
 from program import PRL
+from small_task import status_of
 
 from prl.report.writing import write_report
 from prl.study import reproduce

@@ -4,12 +4,11 @@ import json
 from dataclasses import replace
 
 import pytest
-from prl.report.writing import write_report
-from small_task import status_of
-from small_task import task_of
 from program import PRL
+from small_task import status_of, task_of
 from stand_in import STAND_IN
 
+from prl.report.writing import write_report
 from prl.study.machine.build import describe_build
 
 STUDY = """
@@ -28,9 +27,7 @@ cuda = { collect = "threads", workers = 2, device = "cuda", only_with_gpu = true
 def test_a_gpu_row_gets_a_speedup_without_losses_and_a_stand_in_gets_nothing(tmp_path, monkeypatch):
     (tmp_path / "mine.toml").write_text(STUDY)
     output = tmp_path / "out"
-    assert (
-        status_of("--study", str(tmp_path / "mine.toml"), "--prl", str(STAND_IN), "--output", str(output)) == 0
-    )
+    assert status_of("--study", str(tmp_path / "mine.toml"), "--prl", str(STAND_IN), "--output", str(output)) == 0
 
     def comparisons_of(cell):
         estimates = json.loads((output / "estimates.json").read_text())["estimates"]

@@ -8,9 +8,8 @@ from pathlib import Path
 import gymnasium
 import pytest
 import synthetic
-from prl.study.planning.task import Costs
-from small_task import task_of
 from program import PRL, ROOT
+from small_task import task_of
 
 import prl
 from prl.report.records import load_records
@@ -20,6 +19,7 @@ from prl.study.machine.build import Build, describe_build
 from prl.study.planning.profile import load_profile
 from prl.study.planning.runner_check import ask_runner
 from prl.study.planning.study import study_named
+from prl.study.planning.task import Costs
 from prl.study.quantities import QUANTITIES
 from prl.study.running import expected_digests
 

@@ -8,8 +8,8 @@ import sys
 from pathlib import Path
 
 import pytest
-from small_task import status_of
 from program import PRL, ROOT
+from small_task import status_of
 
 from prl.report.writing import write_report
 from prl.study import reproduce

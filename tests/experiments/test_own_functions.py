@@ -4,9 +4,9 @@ import csv
 import sys
 
 import pytest
-from prl.report.writing import write_report
 from program import read_json, run
 
+from prl.report.writing import write_report
 from prl.study.planning.study import load_study
 
 FUNCTIONS = """

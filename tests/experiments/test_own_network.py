@@ -5,18 +5,18 @@ import lzma
 import shutil
 
 import pytest
-from prl.report.writing import write_report
-from small_task import status_of
 from program import PRL, ROOT
+from small_task import status_of
 
 from prl.advice import answer, checks
 from prl.advice.candidates import SERIAL, Candidate, candidates
 from prl.advice.other_trainers import subject_of
 from prl.advice.problem import Problem
-from prl.measuring.clock import Budget
 from prl.advice.race import Race
 from prl.advice.workload import Workload
 from prl.errors import Error
+from prl.measuring.clock import Budget
+from prl.report.writing import write_report
 from prl.study.planning.study import study_named
 from prl.study.running import packing
 

@@ -7,23 +7,23 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from prl.study.planning.task import Costs
-from small_task import task_of
 from program import PRL
 from scripted_clock import ScriptedClock
+from small_task import task_of
 
 from prl.advice.candidates import candidates
-from prl.measuring.clock import Budget
 from prl.advice.workload import Workload
+from prl.measuring.clock import Budget
 from prl.options import typed
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import describe_build
+from prl.study.plan_text import announce
 from prl.study.planning.study import load_study
+from prl.study.planning.task import Costs
 from prl.study.problem import design, probe, request, sizing
 from prl.study.problem.modes import Mode
 from prl.study.problem.probe import Probe
 from prl.study.problem.study_text import Group, options_of, study_text
-from prl.study.plan_text import announce
 
 CONFIGURATION = {"algorithm": "ppo", "environments": 16, "steps_per_round": 2048, "hyperparameters": {"minibatch": 64}}
 CONFIGURATION["preset"] = "d4"

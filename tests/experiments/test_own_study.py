@@ -8,19 +8,17 @@ from types import SimpleNamespace
 
 import pytest
 import synthetic
-from prl.report.writing import write_report
-from small_task import task_of
-from prl.study.planning.task import Costs
-from small_task import status_of
 from program import PRL
-from small_task import FinishedChild, small_task
+from small_task import FinishedChild, small_task, status_of, task_of
 
+from prl.report.writing import write_report
 from prl.study import reproduce
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build
 from prl.study.machine.hosts import Host
 from prl.study.planning.profile import load_profile
 from prl.study.planning.study import load_study, stored_study, study_named
+from prl.study.planning.task import Costs
 from prl.study.running import execution
 
 STUDY = """
@@ -94,7 +92,11 @@ def call(tmp_path, monkeypatch):
         ("[groups.speed]", '[[comparison]]\nid = "c"\n[groups.speed]', ["comparison c", "'quantity' is missing"]),
         ("[groups.speed]", '[[page.fold]]\ntitel = ""\n[groups.speed]', ["page.fold 1", "'title'"]),
         ("[groups.speed]", 'uses = ["stopwatch.cheeta"]\n[groups.speed]', ["'stopwatch.cheetah'"]),
-        ("[groups.speed]", '[claim.c]\nsummary = ""\nparts = [{ of = "fast:a", above = 1 }]\n[groups.speed]', ["fast:a"]),
+        (
+            "[groups.speed]",
+            '[claim.c]\nsummary = ""\nparts = [{ of = "fast:a", above = 1 }]\n[groups.speed]',
+            ["fast:a"],
+        ),
         ("serial = {}", "serial = { worker_counts = [0] }", ["cells.serial.worker_counts", "from 1"]),
         ("[groups.speed]", "[profiles.defualt]\n[groups.speed]", ["'default'"]),
     ],
@@ -220,7 +222,10 @@ def test_it_runs_alone_from_another_folder_resumes_and_replaces_no_other_results
 def test_mpi_cells_span_the_hosts_up_to_all_their_cores():
     study = study_of(STUDY + '"mpi-{workers}" = { collect = "mpi", schedule = "async", when_oversubscribed = 0 }')
     runs = first_runs(study, *"abcd")
-    places = {name.removeprefix("mine.speed-"): (len(run.hosts), run.cell.ranks if run.hosts else 1) for name, run in runs.items()}
+    places = {
+        name.removeprefix("mine.speed-"): (len(run.hosts), run.cell.ranks if run.hosts else 1)
+        for name, run in runs.items()
+    }
     assert places == {"serial": (0, 1), "many-2": (0, 1), "mpi-2": (3, 3), "mpi-4": (4, 5), "mpi-8": (4, 9)}
     one, two, two_others = (first_runs(study, *hosts)["mine.speed-mpi-2"].record for hosts in ("a", "ab", "cd"))
     assert one != two == two_others

@@ -5,13 +5,13 @@ import math
 from dataclasses import replace
 
 import pytest
+from prl.suite.plots.front import timed_trainings
 from stand_in import STAND_IN
 
 from prl.report.pages import markdown_text, screen_text
 from prl.report.records import load_records
 from prl.report.results import Results
 from prl.study import reproduce
-from prl.suite.plots.front import timed_trainings
 
 SHORTER = {
     "cheetah": {"envs": "2", "steps-per-round": "32", "minibatch": "32", "evaluate-every": "1", "hidden": "8"},

@@ -12,17 +12,15 @@ from pathlib import Path
 
 import pytest
 import synthetic
-from prl.report.records.archive import unpacked
-from prl.report.writing import write_report
-from small_task import status_of
-from small_task import task_of
 from program import PRL, ROOT
+from small_task import status_of, task_of
 
 from prl.modes import value_of
 from prl.report import command as report
 from prl.report import difference
+from prl.report.records.archive import plan_in, unpacked
+from prl.report.writing import write_report
 from prl.study import reproduce
-from prl.report.records.archive import plan_in
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build, describe_build
 from prl.study.planning.profile import load_profile, profile_names
@@ -242,7 +240,9 @@ def test_a_platform_excuses_other_digests_but_not_modes_that_disagree(measured, 
 
 
 def test_a_synchronisation_method_that_python_does_not_know_has_a_digest_of_its_own():
-    serial = next(options for options in STORED["digests"] if "--agreement" not in options and "--order" not in options).split()
+    serial = next(
+        options for options in STORED["digests"] if "--agreement" not in options and "--order" not in options
+    ).split()
     words = ["train", *serial, "--collect", "threads", "--workers", "8", "--agreement", "diloco"]
     expected = ExpectedDigests(model_build())
     assert expected.of(words[:-2])["digest"] and not expected_digests.serial_equivalent(words)
@@ -293,7 +293,9 @@ def test_a_plan_with_an_incomplete_expectation_is_named(tmp_path, key):
 
 def test_the_packed_run_gives_the_same_tables_and_estimates(measured, tmp_path):
     assert report.main([str(measured / packing.FILE_NAME), "--output", str(tmp_path)]) == 0
-    assert (tmp_path / "tables/grid/grid_speedups.csv").read_text() == (measured / "tables/grid/grid_speedups.csv").read_text()
+    assert (tmp_path / "tables/grid/grid_speedups.csv").read_text() == (
+        measured / "tables/grid/grid_speedups.csv"
+    ).read_text()
     estimates = [json.loads((folder / "estimates.json").read_text())["estimates"] for folder in (tmp_path, measured)]
     assert estimates[0] and estimates[0] == estimates[1]
 

@@ -14,7 +14,7 @@ CUBE = f"{{ a = {LIST}, b = {LIST}, c = {LIST} }}"
 TOO_LARGE = {
     "combined rows": (f"{TABLE}rows = {CUBE}", "rows"),
     "repeated table": (f"{TABLE}rows.a = {LIST}\nfor_each = {[{}] * 1000}", "for_each"),
-    "repeated parameter": (f'parameters.p = {LIST}\n{TABLE}rows = {["p"] * 1000}', "rows"),
+    "repeated parameter": (f"parameters.p = {LIST}\n{TABLE}rows = {['p'] * 1000}", "rows"),
     "two tables": (f"{TABLE}rows = [{{}}]\n{TABLE}rows = {{ a = {LIST}, b = {LIST[:100]} }}", "rows"),
     "repeated comparison": (f"{COMPARISON}for_each = {CUBE}", "for_each"),
     "two comparisons": (f"{COMPARISON}{COMPARISON}for_each = {{ a = {LIST}, b = {LIST[:20]} }}", "for_each"),

@@ -8,8 +8,8 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from small_task import status_of
 from program import PRL, ROOT
+from small_task import status_of
 
 from prl.study.planning.study import study_named
 from prl.study.running.tuning import FILE_NAME, RATES, best_rate, rates_to_try

@@ -9,9 +9,8 @@ from pathlib import Path
 
 import pytest
 from patience import HANG_SECONDS, eventually
-from small_task import status_of
-from small_task import task_of
 from program import PRL, ROOT
+from small_task import status_of, task_of
 
 from prl.launcher import processes_of_session
 from prl.measuring import turn_taking

@@ -12,8 +12,8 @@ from dataclasses import replace
 from pathlib import Path
 
 from prl.advice.command import seconds_of
-from prl.measuring.clock import Budget
 from prl.executable import program
+from prl.measuring.clock import Budget
 from prl.modes import worker_counts
 from prl.study.command.request import CommandRequest
 from prl.study.command_line import DEFAULT_BUDGET

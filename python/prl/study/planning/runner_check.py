@@ -69,7 +69,11 @@ def _first_runs(study: Study, profile: Profile, build: Build) -> list[tuple[Conf
         reasons = [f"{cell}: {reason}" for cell, reason in study.reasons(build).items()]
         if not study.cells:
             reasons.append("add a heading like [groups.speed.cells], and below it a cell like serial = {}")
-        others = [name for name, amounts in study.amounts.items() if any(cell.count(amounts, sys.maxsize) for cell in study.cells)]
+        others = [
+            name
+            for name, amounts in study.amounts.items()
+            if any(cell.count(amounts, sys.maxsize) for cell in study.cells)
+        ]
         way_on = f": give --profile {others[-1]}" if others and profile.name not in others else ""
         reasons.append(f"no cell has replicates in the profile '{profile.name}'{way_on}")
         raise ValueError(f"{study.path} plans no run: {reasons[0]}")

@@ -6,9 +6,9 @@ import math
 from dataclasses import dataclass, field, replace
 
 from prl.advice.problem import Problem
-from prl.measuring.clock import Budget, OutOfTime
 from prl.advice.workload import Workload, measure, steps_block
 from prl.errors import Error
+from prl.measuring.clock import Budget, OutOfTime
 from prl.options import given
 from prl.records import Record
 from prl.study.machine.build import Build
