@@ -124,14 +124,16 @@ def new_plan(folder, cells, runs):
     return plan | {"build": build, "studies": studies, "cells": cells, "runs": runs, "endings": []}
 
 
-@pytest.mark.parametrize("study", ["other", "algorithms"])
-def test_a_new_run_keeps_what_it_has_not_replaced(earlier_design, study):
+@pytest.mark.parametrize(("study", "group"), [("other", "new"), ("algorithms", "new"), ("algorithms", "a2c")])
+def test_a_new_run_keeps_what_it_has_not_replaced(earlier_design, study, group):
     records = earlier_design / "records"
     files = set(records.iterdir())
     released = rows_in(earlier_design)
-    serial = read_json(records / "plan.json")["cells"]["algorithms.a2c-serial"]
-    cells = {f"{study}.new-serial": serial | {"name": f"{study}.new-serial", "study": study, "group": "new"}}
-    runs = [{"cell": f"{study}.new-serial", "replicate": 1, "record": "new.json", "command": ""}]
+    cells = {}
+    for earlier_name, cell in read_json(records / "plan.json")["cells"].items():
+        name = earlier_name.replace("algorithms.a2c", f"{study}.{group}")
+        cells[name] = cell | {"name": name, "study": study, "group": group, "environment": "HalfCheetah-v5"}
+    runs = [{"cell": name, "replicate": 1, "record": f"{name}.json", "command": ""} for name in cells]
     for _ in range(2):
         plan = new_plan(earlier_design, cells, runs)
         EarlierPlan(records).replace_by(plan)

@@ -50,6 +50,11 @@ def _records_of(plan: Plan) -> set[str]:
     return {run["record"] for run in plan["runs"]} | calibration_records(plan)
 
 
+def _has_cell(plan: Plan, name: str, cell: dict[str, Any]) -> bool:
+    """A cell of the same name on another environment belongs to another design of its study."""
+    return name in plan["cells"] and plan["cells"][name].get("environment") == cell.get("environment")
+
+
 def _read_plan(folder: Path) -> Plan:
     """The folder's plan, or an empty one if it has none that can be read."""
     from prl.report.records.migrate import read_plan  # its package imports this module
@@ -138,7 +143,7 @@ class EarlierPlan:
         cells = written["cells"]
         stale = {cell for origin in written["stale"] for cell in origin["cells"]}
         fresh = {run["cell"] for run in written["runs"] if run["record"] in present} - stale
-        unknown = {cells[name]["study"] for name in stale if name in cells and name not in plan["cells"]}
+        unknown = {cells[name]["study"] for name in stale & cells.keys() if not _has_cell(plan, name, cells[name])}
         # A user's file is what the user wants to see.
         kept = unknown - {cells[name]["study"] for name in fresh} - set(plan.get("only_studies", ()))
         written["studies"] = plan["studies"] | {
