@@ -1,30 +1,24 @@
-"""All commands name the same fastest mode, and the same ties, from equal samples."""
+"""prl advise, a study's page and the grid name the same mode as the fastest."""
 
 import math
 import random
-import shutil
 from dataclasses import replace
 
 import numpy as np
 import pytest
-from model_study import PAIR, change, study_and_records
-from plots.pages.problem_answer import problem_answer
-from plots.pages.recommendation import recommendation
-from plots.pages.standard.answer import answer
-from plots.pages.standard.groups import groups_of
-from program import ROOT
 from scipy.signal import lfilter
 from scipy.stats import wilcoxon
+from standard_study import PAIR, change, group_of, model_records, standard_page
 
-from benchmarks import modes
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.race import Race
 from prl.measuring.estimates import DEVIATION_OF_TURNS, speedup
 from prl.measuring.ranking import TOO_FEW_PAIRS, provisional_sentences, rank
 from prl.measuring.victory import is_victory
-from prl.modes import ALL_REDUCE
+from prl.modes import ALL_REDUCE, times_as_fast
 from prl.report.estimates.to_target import ranking_of
-from prl.report.records import load_records
+from prl.report.standard.groups import groups_of
+from prl.report.standard.races import races_of
 
 # The simplest mode comes last, so that no order of rows can name it by chance.
 CANDIDATES = {
@@ -33,7 +27,6 @@ CANDIDATES = {
     "threads": Candidate("threads", 2),
     "serial": SERIAL,
 }
-MODES = {name: mode.mode for name, mode in CANDIDATES.items()} | {"serial": modes.modes([])[0]}
 STUDY = """
 [groups.g.cells]
 all-reduce = { collect = "threads", agreement = "all-reduce", workers = 2 }
@@ -55,44 +48,38 @@ def by_advise(speeds):
     return names[race.leader()], {names[mode] for mode in race.standings().tied}
 
 
-def said_by_make_modes(speeds):
-    taken = {MODES[name].label: [{"steps_per_second": value} for value in values] for name, values in speeds.items()}
-    return modes.conclusion(modes.judge(list(MODES.values()), taken), [])
-
-
-def by_make_modes(speeds):
-    said = said_by_make_modes(speeds)
-    winner = next((name for name, mode in MODES.items() if said[-1].endswith(mode.options)), "serial")
-    tied = " ".join(line for line in said if line.startswith("as fast"))
-    return winner, {name for name, mode in MODES.items() if mode.label in tied}
-
-
-def group_of(speeds):
-    _, records = study_and_records(STUDY, seeds=len(speeds["serial"]))
+def records_of(speeds):
+    records = model_records(STUDY, seeds=len(speeds["serial"]))
     for name, values in speeds.items():
         for run, value in zip(records.runs[f"mine.g-{name}"].values(), values, strict=True):
             run.update(steps_per_second=value, seconds={}, parameters_digest=str(name == "all-reduce"))
             run["configuration"]["schedule"] = "lock-step"
-    return groups_of(records, "mine")[0]
+    return records
+
+
+def race_in(records):
+    (race,) = races_of(group_of(records), "fastest")
+    return race
 
 
 def by_study(speeds):
-    (race,) = group_of(speeds).winners("fastest")
-    winner = race.simplest.removeprefix("mine.g-")
-    return winner, {cell.removeprefix("mine.g-") for cell in (race.speedup.subject, *race.tied)} - {winner}
+    result = race_in(records_of(speeds)).result
+    winner = result.simplest.removeprefix("mine.g-")
+    return winner, {cell.removeprefix("mine.g-") for cell in (result.speedup.subject, *result.tied)} - {winner}
 
 
-def ranking_in(group):
+def ranking_in(records):
+    group = group_of(records)
     speedups = [cell.estimates["speedup"] for cell in group.having("speedup")]
     return ranking_of(group.records, speedups[0].baseline, speedups)
 
 
 def by_grid(speeds):
-    ranking = ranking_in(group_of(speeds))
+    ranking = ranking_in(records_of(speeds))
     return ranking.winner.removeprefix("mine.g-"), {cell.removeprefix("mine.g-") for cell in ranking.tied}
 
 
-COMMANDS = (by_advise, by_make_modes, by_study, by_grid)
+COMMANDS = (by_advise, by_study, by_grid)
 
 
 @pytest.mark.parametrize("command", COMMANDS)
@@ -164,14 +151,8 @@ def test_with_far_more_scatter_than_assumed_a_false_winner_is_rare_or_provisiona
 
 @pytest.mark.parametrize(("pairs", "gain", "is_provisional"), [(4, 1.5, True), (5, 1.5, False), (4, 0.9, False)])
 def test_the_answers_call_a_winner_from_few_pairs_provisional(pairs, gain, is_provisional):
-    speeds = samples((0.9, 0.9, gain), noise=0.003, pairs=pairs)
-    group = group_of(speeds)
-    answers = [
-        " ".join(said_by_make_modes(speeds)),
-        answer([group])[0],
-        recommendation(group.records, ranking_in(group), {cell: cell for cell in group.known}),
-    ]
-    assert ["provisional" in text for text in answers] == [is_provisional] * 3
+    records = records_of(samples((0.9, 0.9, gain), noise=0.003, pairs=pairs))
+    assert race_in(records).is_provisional == is_provisional
 
 
 @pytest.mark.parametrize("pairs", [8, 10, 20])
@@ -184,25 +165,19 @@ def test_correlated_pairs_seldom_make_an_equal_mode_win(pairs):
 
 
 def test_three_steady_timings_in_short_turns_beat_the_serial_run():
-    group = group_of(samples((1.0, 1.0, 1.12), noise=0.003, pairs=3))
-    for runs in group.records.runs.values():
+    records = records_of(samples((1.0, 1.0, 1.12), noise=0.003, pairs=3))
+    for runs in records.runs.values():
         for run in runs.values():
             run["turns"] = {}
-    assert ranking_in(group).winner == "mine.g-threads"
+    assert ranking_in(records).winner == "mine.g-threads"
 
 
 @pytest.mark.parametrize(("gain", "is_ahead"), [(1.1, True), (1.02, False), (1.5, False)])
 def test_every_answer_names_a_mode_that_won_each_pair_against_the_advised_serial_run(gain, is_ahead):
     speeds = samples((0.9, 0.9, gain), noise=0.003, pairs=3)
-    group = group_of(speeds)
-    ranking = ranking_in(group)
-    assert ranking.ahead == ("mine.g-threads" if is_ahead else "")
-    answers = [
-        " ".join(said_by_make_modes(speeds)),
-        answer([group])[0],
-        recommendation(group.records, ranking, {cell: cell for cell in group.known}),
-    ]
-    assert ["every pair" in text for text in answers] == [is_ahead] * 3
+    records = records_of(speeds)
+    assert ranking_in(records).ahead == ("mine.g-threads" if is_ahead else "")
+    assert bool(race_in(records).ahead) == is_ahead
     race = Race(None, "", None, {CANDIDATES[name]: values for name, values in speeds.items()})
     assert (race.standings().ahead == CANDIDATES["threads"]) == is_ahead
 
@@ -227,35 +202,34 @@ def test_a_scattered_mode_is_tied_but_not_named_and_exclusions_have_reasons():
 
 @pytest.mark.parametrize("setting", [{"codec": "fp16"}, {"environments": 128}, {"schedule": "pipelined"}])
 def test_a_mode_that_differs_in_more_than_shards_is_not_ranked_by_its_speed(setting):
-    group = group_of(samples((1.8, 1.4, 1.2), noise=0.005))
-    for run in group.records.runs["mine.g-all-reduce"].values():
+    records = records_of(samples((1.8, 1.4, 1.2), noise=0.005))
+    for run in records.runs["mine.g-all-reduce"].values():
         run["configuration"] |= setting
-    ranking = ranking_in(group)
+    ranking = ranking_in(records)
     assert (ranking.winner, list(ranking.excluded)) == ("mine.g-processes", ["mine.g-all-reduce"])
 
 
 @pytest.mark.parametrize(("seconds", "advised"), [(0.5, "mpi"), (3.0, "threads")])
 def test_a_mode_that_was_clearly_later_at_the_target_is_not_advised(seconds, advised):
-    _, records = study_and_records(PAIR)
-    records.plan["runs"] = []
+    records = model_records(PAIR)
     for cell in ("serial", "threads", "mpi"):
         change(records, cell, turns={}, parameters_digest="same")
-        records.plan["runs"].append({"cell": f"mine.g-{cell}", "command": f"prl train --collect {cell}"})
     for cell, factor in (("serial", 1.0), ("threads", 0.8), ("mpi", seconds)):
         for run in records.runs[f"mine.g-{cell}"].values():
             run["configuration"]["schedule"] = "lock-step"
             for point in run["curve"]:
                 point["seconds"] *= factor
-    command = problem_answer(groups_of(records, "mine"), {})[1]
-    assert command.lines[-1].endswith(advised)
+    (advice,) = standard_page(records).advice.values()
+    assert f"--collect {advised}" in advice.command
 
 
-def test_the_references_transformer_is_advised_to_use_all_reduce(tmp_path):
-    for name in ("plan", "workers"):
-        shutil.copy(ROOT / f"results/reference/default/records/{name}.tar.xz", tmp_path)
-    records = load_records(tmp_path)
-    (group,) = (group for group in groups_of(records, "workers") if group.name == "transformer")
-    # Only a user's study gets a recommendation.
-    records.plan["studies"] = {"workers": {}}
-    command = problem_answer([group], {})[1]
-    assert "--agreement all-reduce" in " ".join(command.lines).replace("\\", "")
+def test_the_references_transformer_is_fastest_with_all_reduce(reference):
+    (group,) = (group for group in groups_of(reference.studies["workers"]) if group.name == "transformer")
+    speedups = [cell.estimates["speedup"] for cell in group.having("speedup")]
+    winner = ranking_of(group.records, speedups[0].baseline, speedups).winner
+    assert group.known[winner].configuration["agreement"] == "all-reduce"
+
+
+def test_two_launches_that_lie_far_apart_have_no_interval():
+    gain = times_as_fast([100.0, 1000.0], [100.0, 100.0], 49)
+    assert gain.value == 5.5 and math.isnan(gain.low)
