@@ -9,6 +9,7 @@ from prl.report.numbers import NOTHING, Number, as_number
 from prl.statistics import ROUGH, Estimate
 
 INTERVAL = "95 % interval"
+_MOST_NAMED_ROWS = 4
 _ROUGH_MARK = "†"
 _ROUGH_NOTE = "† This interval is rough, since it rests on few independent runs."
 
@@ -124,7 +125,11 @@ def _not_run_notes(table: Table) -> list[str]:
         if row.not_run:
             label = ", ".join(str(cell) for cell in row.cells if cell is not None and cell != "")
             labels.setdefault(row.not_run.removesuffix("."), []).append(label)
-    return [f"Not run: {'; '.join(names)} ({reason})." for reason, names in labels.items()]
+    notes = []
+    for reason, names in labels.items():
+        rows = "; ".join(names) if len(names) <= _MOST_NAMED_ROWS else f"{len(names)} rows"
+        notes.append(f"Not run: {rows} ({reason}).")
+    return notes
 
 
 def layout_of(table: Table) -> Layout:
