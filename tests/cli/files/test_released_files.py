@@ -13,19 +13,19 @@ from safetensors import safe_open
 
 import prl
 from benchmarks.coverage import recorded_ratios
-from prl.bench.limits.document import read_limits
 from benchmarks.regress.history import append_line, read_history
 from benchmarks.regress.record import read_base
 from prl.advice.answer import text, text_of
 from prl.advice.page import page
+from prl.bench.limits.document import read_limits
 from prl.diagnosis import answer
 from prl.diagnosis.page import page as page_of_diagnosis
 from prl.modes import with_usual_names
 from prl.study.quantities import QUANTITIES
 from prl.study.running import freshness
-from tools.readme import REFERENCE
 
 RELEASED, SECOND, THIRD = (ROOT / "tests/stored" / commit for commit in ("f21396c9", "1ba96ee3", "6e872db0"))
+REFERENCE = ROOT / "results/reference/default"
 FOURTH = ROOT / "tests/stored/4d877aed"
 FIFTH = ROOT / "tests/stored/96d99820"
 RUNS = {path.parent: tomllib.loads(path.read_text()) for path in sorted(ROOT.glob("tests/stored/*/runs.toml"))}
