@@ -3,6 +3,7 @@
 import csv
 import json
 import shutil
+from dataclasses import replace
 
 import pytest
 from program import ROOT, read_json
@@ -62,3 +63,13 @@ def test_folders_get_the_shortest_names_that_tell_them_apart(tmp_path):
     assert folder_names(folders) == ["a/quick", "b/quick", "c"]
     with pytest.raises(ValueError, match="twice"):
         folder_names([tmp_path, tmp_path / "records"])
+
+
+def test_several_worker_counts_give_a_curve_for_each_of_many_machines():
+    with opened(STUDY) as results:
+        (workload,) = workloads_of([Machine(f"run {number}", results) for number in range(9)])
+        for machine, group in workload.groups.items():
+            (parallel,) = group.having("speedup")
+            workload.groups[machine] = replace(group, cells=(*group.cells, replace(parallel, workers=8)))
+        (axes,) = workload.figure().panels
+    assert [list(line.get_xdata()) for line in axes.lines] == [[2, 8]] * 9
