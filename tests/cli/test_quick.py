@@ -48,6 +48,6 @@ def test_a_table_is_trained_alike_in_every_mode(tmp_path, algorithm):
 
 def test_a_study_is_measured_and_reported(tmp_path):
     words = ["--profile", "smoke", "--only", "workers.native", "--prl", PRL, "--output", tmp_path]
-    subprocess.run([sys.executable, "-m", "prl.study.reproduce", *words], cwd=ROOT, check=True)
+    subprocess.run([sys.executable, "-m", "prl", "reproduce", *words], cwd=ROOT, check=True)
     assert measured_rows_html((tmp_path / "studies/workers.html").read_text())["workers.sweep"] > 0
     assert 'href="studies/workers.html"' in (tmp_path / "report.html").read_text()

@@ -142,7 +142,7 @@ def test_unlike_and_failing_rows_stand_beside_prl(call):
         prl = {{}}
     """)
     assert call("--study", "mine.toml") == 1
-    text, rows = report()
+    _, rows = report()
     assert all(cause in Path("out/report.md").read_text() for cause in ("luck", "nowhere", "hangs"))
     assert {"speedup:all-prl/all-evaluated", "last_return_gain:all-prl/all-evaluated"} <= rows.keys()
     assert [name for name in rows if "unseeded/" in name and "fastest" not in name] == [

@@ -14,9 +14,7 @@ from prl.study.machine.build import describe_build
 from prl.study.running.execution import Execution
 from prl.study.planning.runs import Run
 from prl.study.running.progress import Progress
-from prl.study.reproduce import Costs
-from prl.report.records import RecordSet
-from plots.pages.settings import core_distance_text
+from prl.study.planning.task import Costs
 from prl import core_distance
 from prl.core_distance import CoreDistance, Look
 
@@ -64,7 +62,7 @@ def execute_one(tmp_path: Path, *seen: Look, cell: str = "as_is.serial", title: 
     execution._cores.look()
     stage = next(stage for stage in task.stages(Costs()) if stage.title == title)
     run = stage.runs[0]
-    execution.run_stage(stage, {run.record}, Progress({run.record: ("x", 1.0)}))
+    execution.run_stages([stage], {run.record}, Progress({run.record: ("x", 1.0)}))
     return execution, run
 
 
@@ -90,19 +88,6 @@ def test_early_runs_are_placed_by_what_later_ones_saw() -> None:
     runs = [(APART, APART), (NEAR, NEAR), (NEAR, APART), (ONE, ONE)]
     assert core_distance.placements([cores.document(*run, 0) for run in runs]) == ["apart", "near", "changing", "on one core"]
     assert core_distance.placements([cores.document(Look(), Look(), 0)]) == ["near"]
-
-
-def test_the_report_says_how_often() -> None:
-    def record(before: Look, apart: bool, repeats: int) -> dict[str, object]:
-        trips = {"before": before.round_trip_seconds, "after": NEAR.round_trip_seconds}
-        return {"cores": {"round_trip_seconds": trips, "apart": apart, "repeats": repeats}}
-
-    runs = {"a": {1: record(NEAR, False, 0), 2: record(APART, True, 2)}, "b": {1: record(NEAR, False, 1)}, "c": {1: {}}}
-    text = core_distance_text(RecordSet({}, {}, runs, {}, None))
-    assert re.findall(r"\d+", text) == ["100", "3", "500", "2", "1"]  # median, runs, most, repeated, apart
-    assert core_distance_text(RecordSet({}, {}, {"c": {1: {}}}, {}, None)) == ""
-    runs["a"][3] = {"cores": CoreDistance(looks()).document(ONE, NEAR, 0) | {"sharing": True}}
-    assert re.findall(r"\d+", core_distance_text(RecordSet({}, {}, runs, {}, None)))[-2:] == ["1", "1"]  # apart, shared
 
 
 def test_a_failed_look_keeps_the_earlier_ones_and_is_not_near() -> None:

@@ -43,7 +43,7 @@ def announce(task: Task, stages: Sequence[Stage], due: set[str], costs: Costs) -
 
 
 def _countdown(task: Task, stages: Sequence[Stage], due: set[str], slower: float) -> Progress:
-    estimates = {}
+    estimates: dict[str, tuple[str, float]] = {}
     for stage in stages:
         to_do = [run for run in stage.runs if run.record in due]
         estimates |= {run.record: (stage.title, wall_seconds(stage, run, slower)) for run in to_do}

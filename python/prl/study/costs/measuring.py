@@ -28,7 +28,7 @@ def calibration_runs(task: Task) -> Runs:
     round_steps = amounts["cost_steps_per_round"]
     lengths = {"timing_steps": task.profile.calibration_rounds * round_steps, "timing_steps_per_round": round_steps}
     serial = replace(cells["as_is.serial"], name="calibration.serial")
-    runs = {"document": ppo.run(serial, amounts | lengths, 1, task.build, StepCosts())}
+    runs = {"document": ppo.run(serial, {**amounts, **lengths}, 1, task.build, StepCosts())}
 
     design = replace(cells["wait.torch-single"], name="calibration.design", warm="")
     if task.uses_cost("design") and design.count(amounts, 1) and not design.reason_unavailable(task.build):
