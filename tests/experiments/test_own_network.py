@@ -1,5 +1,6 @@
 """A user's PyTorch module in studies and in advice."""
 
+import csv
 import json
 import lzma
 import shutil
@@ -39,6 +40,11 @@ cells = {{ serial = {{}}, threads = {{ collect = "threads", workers = 2 }} }}
 IDENTICAL = "bitwise identical"
 
 
+def same_weights(output):
+    *_, threads = csv.DictReader((output / "tables/mine/").read_text().splitlines())
+    return threads["bitwise the same weights"]
+
+
 @pytest.mark.preloaded("torch", shared=True)
 def test_a_page_names_the_module_and_calls_it_exact_only_if_its_record_does(tmp_path, monkeypatch):
     pytest.importorskip("torch")
@@ -50,7 +56,7 @@ def test_a_page_names_the_module_and_calls_it_exact_only_if_its_record_does(tmp_
     monkeypatch.setattr("prl.study.planning.runner_check.ask_runner", lambda *_: {})
     assert status_of("--study", str(tmp_path / "mine.toml"), "--prl", str(PRL), "--output", str(output)) == 0
     page = (output / "report.md").read_text().replace("\\", "")
-    assert "net.py:mlp" in page and "width=8" in page and IDENTICAL in page
+    assert "net.py:mlp" in page and "width=8" in page and same_weights(output) == "yes"
 
     packing.pack(output / "records", tmp_path / "packed.tar.xz")
     packed = lzma.decompress((tmp_path / "packed.tar.xz").read_bytes()).decode()
@@ -61,7 +67,7 @@ def test_a_page_names_the_module_and_calls_it_exact_only_if_its_record_does(tmp_
     record["module"]["exact"] = False
     path.write_text(json.dumps(record))
     write_report(output / "records", output)
-    assert IDENTICAL not in (output / "report.md").read_text()
+    assert same_weights(output) != "yes"
 
 
 def test_the_transformer_task_differs_from_its_partner_only_in_the_network():
