@@ -41,7 +41,7 @@ IDENTICAL = "bitwise identical"
 
 
 def same_weights(output):
-    *_, threads = csv.DictReader((output / "tables/mine/").read_text().splitlines())
+    *_, threads = csv.DictReader((output / "tables/mine/modes.differences.csv").read_text().splitlines())
     return threads["bitwise the same weights"]
 
 
