@@ -1,6 +1,6 @@
 ## The four uses
 ##   make reproduce PROFILE=quick        time one whole training in each mode, in a few minutes
-##   make reproduce                      measure everything, and write results/default/report.html
+##   make reproduce                      test the documents, and write results/default/report.html
 ##   make bench [FILTER=regex]           run one benchmark or many, with a table, a figure and JSON
 ##   make plots [RESULTS=folder]         redraw a report's tables and plots from its records
 ##   make regress [BASE=commit|record]   fail if this tree is slower, or its traffic has changed

@@ -302,6 +302,7 @@ class StudyFile(_Keys):
     profile_seeds: bool = False
     default_options: bool = True
     on_request_in: Profiles = ()
+    on_request_groups: list[str] = []
     uses: Texts = ()
     pendulum_optimum: bool = False
     # What is reported

@@ -61,6 +61,7 @@ class Study:
     questions: dict[str, tuple[Question, ...]]  # by group
     budgets: dict[str, float]  # by group: the seconds for its questions in the default profile
     on_request_in: tuple[str, ...]  # the profiles in which the suite runs it only when --only names it
+    on_request_groups: tuple[str, ...]  # the groups for which that holds
     uses: tuple[str, ...]  # the groups of built-in studies whose runs its page shows, as STUDY.GROUP
     default_options: bool  # whether prl adds evaluations and warm-up rounds where its cells set none
     pendulum_optimum: bool  # whether its page needs the best possible return of Pendulum-v1
@@ -277,6 +278,7 @@ def _study_of(name: str, source: str, data: Table) -> Study:
         questions={group: tuple(_questions_of(prefixes[group], keys)) for group, keys in groups.items()},
         budgets={group: keys.budget or 0.0 for group, keys in file.groups.items()},
         on_request_in=listed(file.on_request_in),
+        on_request_groups=tuple(file.on_request_groups or file.groups),
         uses=tuple(file.uses),
         default_options=file.default_options,
         pendulum_optimum=file.pendulum_optimum,

@@ -85,7 +85,8 @@ class Task:
         """The groups that this call runs. The plan has the others too, so the report keeps earlier calls' results."""
         groups = {cell.group for cell in study.cells}
         if not self.only:
-            return groups if self.outside or self.profile.name not in study.on_request_in else set()
+            is_on_request = not self.outside and self.profile.name in study.on_request_in
+            return groups - set(study.on_request_groups) if is_on_request else groups
         used = [group for other in self.studies if other.name in self.only for group in other.uses]
         asked = {group for group in groups if {study.name, f"{study.name}.{group}"} & {*self.only, *used}}
         return asked | {cell.group for cell in study.cells if cell.control}
