@@ -7,8 +7,6 @@ import sys
 import pytest
 from program import PRL, ROOT, digest, environments_of, read_json, run
 
-from tools.check_report import measured_rows_html
-
 LISTED = json.loads(subprocess.check_output([PRL, "list", "--json"]))
 MODES = [f"--collect {place} --workers 2" for place in ("threads", "processes", "mpi")]
 ENVIRONMENTS = {"ippo": "simple_spread_v4", "mappo": "simple_spread_v4"}
@@ -49,5 +47,7 @@ def test_a_table_is_trained_alike_in_every_mode(tmp_path, algorithm):
 def test_a_study_is_measured_and_reported(tmp_path):
     words = ["--profile", "smoke", "--only", "workers.native", "--prl", PRL, "--output", tmp_path]
     subprocess.run([sys.executable, "-m", "prl", "reproduce", *words], cwd=ROOT, check=True)
-    assert measured_rows_html((tmp_path / "studies/workers.html").read_text())["workers.sweep"] > 0
+    assert any(
+        row["id"].startswith("workers.speedup:native") for row in read_json(tmp_path / "estimates.json")["estimates"]
+    )
     assert 'href="studies/workers.html"' in (tmp_path / "report.html").read_text()

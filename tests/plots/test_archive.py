@@ -3,14 +3,13 @@
 import pytest
 
 from prl.report.records import load_records
-from prl.study.planning.study import load_studies
 from prl.study.running.freshness import RecordError
 
 
 def test_the_reference_opens_whole(reference):
     records = reference.records
-    on_request = {study.name for study in load_studies() if "default" in study.on_request_in}
-    planned = [run for run in records.plan["runs"] if records.study_of(run["cell"]) not in on_request]
+    measured = {study.name for study in reference.measured}
+    planned = [run for run in records.plan["runs"] if records.study_of(run["cell"]) in measured]
     assert sum(map(len, records.runs.values())) == len(planned) > 0
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import subprocess
 import sys
 
-from prl.study.planning.study import ROOT
+from prl.suite import SUITE
 from prl.launcher import Child
 
 PROGRAM = """
@@ -24,7 +24,7 @@ except KeyboardInterrupt:
 
 
 def test_a_signal_stops_once_and_what_was_ignored_stays_so() -> None:
-    ended = subprocess.run([sys.executable, "-c", PROGRAM], cwd=ROOT / "python", capture_output=True, text=True)
+    ended = subprocess.run([sys.executable, "-c", PROGRAM], cwd=SUITE / "python", capture_output=True, text=True)
     assert (ended.returncode, ended.stdout.split("\n")) == (0, ["goes on", "clears up", ""]), ended.stderr
 
 

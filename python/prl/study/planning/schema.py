@@ -302,7 +302,7 @@ class StudyFile(_Keys):
     profile_seeds: bool = False
     default_options: bool = True
     on_request_in: Profiles = ()
-    on_request_groups: list[str] = []
+    on_request_groups: Texts = ()
     uses: Texts = ()
     pendulum_optimum: bool = False
     # What is reported
@@ -315,6 +315,11 @@ class StudyFile(_Keys):
     tables: Texts = ()
     figure: list[Figure] = []
     page: Page | None = None
+
+    @model_validator(mode="after")
+    def _check(self) -> Self:
+        check_names("on_request_groups", "group", self.on_request_groups, self.groups)
+        return self
 
 
 _Model = TypeVar("_Model", bound=_Keys)
