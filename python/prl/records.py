@@ -15,12 +15,13 @@ from prl.row_tables import read_with_tables
 Record = dict[str, Any]
 SCHEMA_VERSION = 1
 PLAN_VERSION = 2
+VERDICTS_VERSION = 2
 COMMAND = "command"  # the kind of record that `prl reproduce --command` writes
 # With these values of a command's `steps_unit`, its counts may not be the environment steps of all workers.
 UNKNOWN_UNIT = "unknown"
 REPEATED_COUNTS = "repeated"
 # The newest version of each kind whose layout has changed. Its earlier versions still open.
-_NEWEST_VERSION = {"diagnosis": 2, "plan": PLAN_VERSION, "regression check": 2}
+_NEWEST_VERSION = {"diagnosis": 2, "plan": PLAN_VERSION, "regression check": 2, "verdicts": VERDICTS_VERSION}
 
 
 def read_json(path: str | os.PathLike[str], parse: Callable[[str], Any] = json.loads) -> Record:

@@ -10,13 +10,12 @@ from fnmatch import fnmatchcase
 from typing import Any
 
 from prl.measuring.estimates import FEWEST
+from prl.records import VERDICTS_VERSION
 from prl.report.estimates.measured import Measured
 from prl.report.results import Results, StudyResults
 from prl.report.sentences import PLACE
 from prl.study.claims import Claim, Part, claims_of, documents_claims
 from prl.study.planning.quick import is_quick
-
-SCHEMA_VERSION = 2
 
 
 class Verdict(StrEnum):
@@ -212,7 +211,7 @@ def verdicts_document(results: Results) -> dict[str, Any]:
     if not claims:
         return {}
     return {
-        "schema_version": SCHEMA_VERSION,
+        "schema_version": VERDICTS_VERSION,
         "kind": "verdicts",
         "machine": results.plan["machine"],
         "build": results.plan["build"],

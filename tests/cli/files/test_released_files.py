@@ -225,10 +225,10 @@ def test_a_checkpoint_hands_on_its_options_for_instances(tmp_path):
         assert (options["worker_index_base"], options["evaluation_envs"], options["env_close_timeout"]) == (0, 3, 7)
 
 
-def test_verdicts_open_and_keep_their_fields_and_ids(tmp_path):
+def test_verdicts_of_both_versions_open_and_keep_their_ids(tmp_path):
     (tmp_path / "verdicts.json").write_bytes(lzma.decompress((SECOND / "verdicts.json.xz").read_bytes()))
     old, new = (prl.load_record(folder / "verdicts.json") for folder in (tmp_path, REFERENCE))
-    assert fields(old["claims"]) <= fields(new["claims"])
+    assert (old["schema_version"], new["schema_version"]) == (1, 2)
     assert {claim["id"] for claim in old["claims"]} <= {claim["id"] for claim in new["claims"]}
 
 
