@@ -1,24 +1,24 @@
-"""Reports of some studies alone, and the comparison of several result folders."""
+"""Reports of some studies alone."""
 
-import csv
 import json
 import re
 import shutil
 
 import pytest
 from program import ROOT
-from traced_intervals import formatted_intervals, untraced
 
+from prl.errors import Error
 from prl.report.command import main
 from prl.report.records.archive import unpacked
+from prl.report.writing import write_report
 from prl.row_tables import read_with_tables
+from prl.study.planning.study import study_named
 
 RELEASED = ROOT / "tests/stored/4d877aed"
 
 
 @pytest.fixture
 def folder(tmp_path, no_drawing):
-    # It has the name and the CPU of the folder that it copies.
     copy = tmp_path / RELEASED.name
     with unpacked(RELEASED / "records") as records:
         shutil.copytree(records, copy / "records")
@@ -46,47 +46,40 @@ def test_redrawing_a_study_reads_and_writes_nothing_of_the_others(folder):
     assert main([str(folder), "--only", "future_work", "--format", "latex"]) == 0
     assert {path.read_text() for path in others} == {"as before"}
     assert {path.parent.name for path in folder.rglob("*.tex")} == {"future_work"}
-    assert "../report.html" in (folder / "studies/future_work.html").read_text()
+    assert [path.name for path in folder.glob("studies/*.html")] == ["future_work.html"]
     assert dead_links(folder) == []
 
 
-def test_a_folder_of_one_study_opens_on_it(folder, capsys):
+def test_redrawing_a_study_of_a_whole_report_changes_no_file(folder):
+    def files():
+        return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+
+    assert main([str(folder)]) == 0
+    before = files()
+    assert main([str(folder), "--only", "future_work"]) == 0
+    assert files() == before
+
+
+def test_a_folder_of_one_study_opens_on_it(folder):
     edit(folder, "plan.json", lambda plan: plan.update(only_studies=["workers"]))
     assert main([str(folder)]) == 0
     first_page = (folder / "report.md").read_text()
-    assert first_page.splitlines()[0] == (folder / "studies/workers.md").read_text().splitlines()[0]
-    document = json.loads((folder / "estimates.json").read_text())
-    assert {row["id"].partition(".")[0] for row in document["estimates"]} == {"workers"}
-    assert document["machine"]["cpu"] in first_page
-    assert "D0.c1" not in first_page + capsys.readouterr().out
+    assert first_page.startswith(f"# {study_named('workers').title}")
+    assert not (folder / "verdicts.json").exists()
     assert dead_links(folder) == []
 
 
-@pytest.mark.parametrize("option", ["--only", "--print-only"])
-def test_an_unknown_study_gets_the_nearest_name(tmp_path, capsys, option):
-    assert main([str(RELEASED), option, "wrokers", "--output", str(tmp_path)]) == 2
-    assert "'workers'" in capsys.readouterr().err
+def test_an_unknown_study_gets_the_nearest_name(tmp_path):
+    with pytest.raises(Error, match="'workers'"):
+        main([str(RELEASED), "--only", "wrokers", "--output", str(tmp_path)])
     assert not any(tmp_path.iterdir())
 
 
-def test_machines_have_their_own_baselines_and_unlike_work_is_named(folder, tmp_path, capsys):
-    edit(folder, "workers.native-serial.*", lambda run: run.update(steps_per_second=run["steps_per_second"] / 2))
-    edit(folder, "workers.*", lambda run: run["configuration"]["hyperparameters"].update(epochs=77))
-    arguments = [str(RELEASED), str(folder), "--only", "workers", "--output", str(tmp_path)]
-    with formatted_intervals() as seen:
-        assert main(arguments) == 0
-    lines = (tmp_path / "machines.md").read_text().splitlines()
-    files = list((tmp_path / "machines").rglob("estimates.json"))
-    assert len(files) == 2 and not (tmp_path / "estimates.json").exists()
-    for file in files:
-        rows = [line for line in lines if f"| {file.parent.relative_to(tmp_path / 'machines')} |" in line]
-        assert len(rows) > 1 and untraced("\n".join(rows), seen, json.loads(file.read_text())) == []
-    table = (tmp_path / "tables/machines/workers.native.csv").read_text()
-    released, slowed, *_ = csv.DictReader(table.splitlines())
-    assert released["machine"] != slowed["machine"]
-    assert float(slowed["speedup"]) == pytest.approx(2 * float(released["speedup"]), rel=0.01)
-    assert re.search("epochs.* 77 ", (tmp_path / "machines.md").read_text())
-
-    edit(folder, "workers.*", lambda run: run["configuration"].update(environment="Other-v0"))
-    assert main([*arguments, "--installed"]) == 2
-    assert re.match("prl report: .*Other-v0", capsys.readouterr().err)
+def test_a_planned_run_without_a_record_is_named_on_its_studys_page_alone(folder):
+    # The archive is a sample of its run.
+    present = {path.name for path in folder.glob("records/*")}
+    edit(folder, "plan.json", lambda plan: plan.update(runs=[run for run in plan["runs"] if run["record"] in present]))
+    record = min(folder.glob("records/workers.native-serial.*"))
+    record.unlink()
+    write_report(folder, folder, ["workers", "future_work"])
+    assert [page.stem for page in folder.glob("studies/*.md") if record.name in page.read_text()] == ["workers"]

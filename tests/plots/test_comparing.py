@@ -3,20 +3,19 @@
 import json
 import math
 import random
-from dataclasses import asdict
+from dataclasses import replace
 
+import given_results
 import pytest
-from plots.render.formats import interval
-from plots.verdicts import Kind, all_of, any_of, by_parts, judge_above, judge_below
-from prl.report.records.method import Method
 
 from prl.report.estimates.estimates import Estimates
-from prl.report.estimates.export import declared_estimates, estimates_document
+from prl.report.estimates.export import estimates_document
 from prl.report.estimates.fastest import fastest
 from prl.report.estimates.measured import FAILED_CHECK
 from prl.report.estimates.pairing import ratio_in_pairs
-from prl.report.records import RecordSet
-from prl.study.planning.comparison import load_comparisons
+from prl.report.numbers import number
+from prl.report.results import Results
+from prl.study.planning.study import stored_study
 
 SPEEDUP = {"id": "speedup", "quantity": "steps_per_second", "subjects": "*", "baseline": "serial", "differs": "mode"}
 
@@ -37,18 +36,23 @@ def run(speed, workers):
     }
 
 
+def study_of(names, comparisons):
+    cells = {name: {"workers": 1 if name == "serial" else 4} for name in names}
+    group = {"prefix": "mine.", "options": {"algorithm": "ppo", "env": "CartPole-v1"}, "cells": cells}
+    return stored_study("mine", {"standard": False, "groups": {"all": group}, "comparison": comparisons})
+
+
 def records_of(speeds, **declared):
-    """Of a study that only the plan knows. The machine's speed drifts tenfold, alike for the runs of a pass."""
+    """The machine's speed drifts tenfold, alike for the runs of a pass."""
     speeds = {"serial": [1.0] * max(map(len, speeds.values())), **speeds}
     runs = {}
     cells = {}
     for name, values in speeds.items():
         workers = 1 if name == "serial" else 4
-        runs[f"mine.{name}"] = {at: run(value * (1 + at * 7 % 10), workers) for at, value in enumerate(values, 1)}
-        cells[f"mine.{name}"] = {"options": {"workers": str(workers)}}
-    stored = [asdict(entry) for entry in load_comparisons("mine", [SPEEDUP | declared], list(cells))]
-    plan = {"cells": cells, "comparisons": stored, "machine": {}, "build": {}, "profile": {"name": "test"}}
-    return RecordSet(json.loads(json.dumps(plan)), {}, runs, {}, None)
+        runs[name] = [run(value * (1 + at * 7 % 10), workers) for at, value in enumerate(values, 1)]
+        cells[f"mine.{name}"] = {"study": "mine", "options": {"workers": str(workers)}}
+    studies = {"mine": study_of(speeds, [SPEEDUP | declared])}
+    return given_results.records_of(runs, studies=studies, cells=cells, machine={}, build={})
 
 
 def speedup(records, name="a"):
@@ -70,9 +74,9 @@ def test_runs_are_paired_by_their_number_and_not_by_their_position():
 def test_seeds_that_miss_the_target_are_counted():
     above = dict(enumerate([2.0, math.inf, math.inf, 2.0, 2.0]))
     below = dict(enumerate([1.0, math.inf, math.inf, math.inf, 1.0]))
-    found = ratio_in_pairs(Method(), above, below, float)
+    found = ratio_in_pairs(above, below, float)
     assert (found.value, found.n) == (1.0, 5)
-    assert math.isnan(ratio_in_pairs(Method(), below, below, float).value)
+    assert math.isnan(ratio_in_pairs(below, below, float).value)
 
 
 def test_a_stale_side_is_not_compared_with_a_current_one():
@@ -91,13 +95,12 @@ def test_a_stale_side_is_not_compared_with_a_current_one():
         (lambda _, cell: cell["options"].update(codec="fp16"), "codec"),
     ],
 )
-def test_a_row_that_fails_a_check_is_marked_and_decides_nothing(change, named):
+def test_a_row_that_fails_a_check_is_marked_and_not_ranked(change, named):
     records = records_of({"a": [1.9] * 9, "b": [1.2] * 9}, fastest=True)
-    assert judge_above(speedup(records), 1.0).kind is Kind.CONFIRMED
+    assert not speedup(replace(records)).faults
     change(records.runs["mine.a"][2], records.plan["cells"]["mine.a"])
     found = speedup(records)
-    assert named in found.faults[0] and FAILED_CHECK in interval(found)
-    assert {judge(found, 1.0).kind for judge in (judge_above, judge_below)} == {Kind.INCONCLUSIVE}
+    assert named in found.faults[0] and FAILED_CHECK in str(number(found))
     assert fastest(Estimates(records), "mine.speedup").speedup.subject == "mine.b"
 
 
@@ -106,7 +109,13 @@ def test_four_workers_on_two_cores_gain_more_than_two_only_if_their_steps_block(
     assert speedup(records).faults and not speedup(records, "b").faults
     for record in records.runs["mine.a"].values():
         record["configuration"]["step_cost"] = "wait:1ms"
-    assert not speedup(records).faults
+    assert not speedup(replace(records)).faults
+
+
+@pytest.mark.parametrize("pairs", [1, 2])
+@pytest.mark.parametrize(("speed", "fails"), [(1.9, False), (2.8, True)])
+def test_a_speedup_from_few_pairs_is_checked_against_its_bound(pairs, speed, fails):
+    assert bool(speedup(records_of({"a": [speed] * pairs}, bound=2)).faults) == fails
 
 
 def test_the_best_mode_is_reported_from_all_its_pairs_like_every_other():
@@ -165,20 +174,9 @@ def test_a_lead_that_beats_one_rival_may_be_chance_among_several():
     assert not fastest(Estimates(among_others), "mine.speedup").winner
 
 
-def test_only_rows_that_could_change_a_verdict_are_open():
-    records = records_of({"a": noisy(1.5, 1), "b": noisy(1.5, 2)})
-    close = judge_above(speedup(records), speedup(records).low - 0.001)
-    confirmed, refuted = (judge_above(speedup(records, "b"), line) for line in (1.0, 2.0))
-    assert close.kind is Kind.CONFIRMED
-    for verdict in (all_of([confirmed, close]), by_parts([refuted, close]), any_of([refuted, close])):
-        assert verdict.open_cells == {"mine.a", "mine.serial"}
-    for verdict in (all_of([close, refuted]), any_of([close, confirmed]), by_parts([close, confirmed, refuted])):
-        assert not verdict.open_cells
-
-
 def test_the_export_is_unrounded_strict_json_with_the_true_confidence():
     records = records_of({"five": [1.1, 1.2, 4 / 3, 1.4, 1.5], "three": [1.1, 1.2, 1.3], "once": [1.0]})
-    text = json.dumps(estimates_document(records, declared_estimates(records)), allow_nan=False)
+    text = json.dumps(estimates_document(records, Results(records).estimates), allow_nan=False)
     rows = {row["id"]: row for row in json.loads(text)["estimates"]}
     assert rows["mine.speedup:five/serial"]["value"] == pytest.approx(4 / 3, rel=1e-12)
     assert rows["mine.speedup:five/serial"]["confidence"] == 1 - 2 / 2**5
@@ -187,7 +185,7 @@ def test_the_export_is_unrounded_strict_json_with_the_true_confidence():
 
 
 def test_a_function_that_a_stored_plan_names_is_never_called():
-    assert declared_estimates(records_of({"a": [1.5] * 3}, quantity="sys:exit")) == []
+    assert Results(records_of({"a": [1.5] * 3}, quantity="sys:exit")).estimates == []
 
 
 @pytest.mark.parametrize(
@@ -209,4 +207,4 @@ def test_a_function_that_a_stored_plan_names_is_never_called():
 )
 def test_a_mistake_in_a_declaration_is_named(change, named):
     with pytest.raises(ValueError, match=named):
-        load_comparisons("mine", [SPEEDUP, SPEEDUP | {"id": "other"} | change], ["mine.serial", "mine.threads-2"])
+        study_of(["serial", "threads-2"], [SPEEDUP, SPEEDUP | {"id": "other"} | change])

@@ -167,12 +167,18 @@ def _judged(name: str, claim: Claim, study: str, source: Results | StudyResults,
     return Judged(name, claim, study, verdict, evidence, next(filter(None, map(source.sentence, sentences)), ""))
 
 
-def claims_of_documents(results: Results) -> list[Judged]:
-    """The documents' claims, which only a run of the whole suite bears on."""
+def claims_of_documents(results: Results, study: str = "") -> list[Judged]:
+    """The documents' claims, or those of one `study`. Only a run of the whole suite bears on them."""
     if is_quick(results.plan) or results.plan.get("only_studies"):
         return []
-    estimates = {estimate.id: estimate for estimate in results.estimates}
-    claims = sorted(documents_claims().items())
+    claims = [(name, claim) for name, claim in sorted(documents_claims().items()) if study in ("", claim.study)]
+    parts = [part for _, claim in claims for part in (*claim.parts, *claim.only_if)]
+    # The records of a study that no claim names stay unread.
+    named = {pattern.partition(".")[0] for part in parts for pattern in part.ids}
+    estimates: dict[str, Measured] = {}
+    for source in results.studies.values():
+        if any(fnmatchcase(source.name, pattern) for pattern in named):
+            estimates |= source.estimates
     return [_judged(name, claim, claim.study, results, estimates) for name, claim in claims]
 
 

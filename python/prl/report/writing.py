@@ -23,6 +23,7 @@ from prl.report.render.terminal import WIDTH
 from prl.report.results import Results
 from prl.study.planning.quick import GRID_STUDY, is_in_grid, is_quick
 from prl.study.planning.study import load_study
+from prl.study.planning.study_file import check_names
 
 # A page's template, and what the template gets beside `results`.
 Pages = dict[str, tuple[str, dict[str, Any]]]
@@ -55,8 +56,7 @@ def _stored_name(study_file: Path, names: list[str]) -> str:
 def _study_pages(results: Results, names: Sequence[str]) -> Pages:
     pages: Pages = {}
     for name in (name.partition(".")[0] for name in names):
-        if name not in results.studies:
-            raise ValueError(f"these records have no study '{name}': give some of {', '.join(results.studies)}")
+        check_names("these records", "study", [name], results.studies)
         pages[f"studies/{name}"] = ("study", {"study": results.studies[name]})
     return pages
 

@@ -24,8 +24,6 @@ def project(tmp_path):
     for name in NAMES:
         (tmp_path / name).mkdir()
         (tmp_path / name / "users_config.py").touch()
-    for package in ("plots", "benchmarks"):
-        (tmp_path / package / "__init__.py").touch()
     (tmp_path / "world.py").write_text(WORLD)
     (tmp_path / "own_env.py").write_text((ROOT / "examples/my_env.py").read_text())
     (tmp_path / "simulator.py").write_text(IMPORTS)
@@ -40,7 +38,10 @@ def test_reproduce_loads_an_environment_that_imports_them(project):
     assert (project / "imported").exists(), done.stderr
 
 
-def test_a_training_that_starts_in_the_checkout_finds_them(project):
+@pytest.mark.parametrize("packages", [(), ("experiments", "plots", "benchmarks")])
+def test_a_training_that_starts_in_the_checkout_finds_them(project, packages):
+    for package in packages:
+        (project / package / "__init__.py").touch()
     words = f"train --env py:{project}/world.py:MyEnv --hidden 8 --steps-per-round 64 --rounds 1"
     done = subprocess.run([PRL, *words.split()], cwd=ROOT, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
