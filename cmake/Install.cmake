@@ -23,8 +23,6 @@ if(SKBUILD)
   install(FILES examples/my_net.py DESTINATION lib/examples)
   # The quick profile's page shows this run's timings beside the user's.
   install(FILES results/machines/amd-epyc-avx-512-2-cores.tar.xz DESTINATION lib/results/machines)
-  # Every convergence table begins with the result of these seeds.
-  install(DIRECTORY results/reference/ppo_seeds/records DESTINATION lib/results/reference/ppo_seeds)
   install(FILES requirements.txt requirements-ray.txt DESTINATION lib)
   install(FILES benchmarks/micro/codecs.cpp DESTINATION lib/benchmarks/micro)
   install(FILES benchmarks/micro/support/harness.cpp benchmarks/micro/support/harness.hpp

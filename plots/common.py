@@ -10,14 +10,14 @@ from typing import Any
 
 import numpy as np
 
-from prl.records import Record, held_from
+from prl.records import Record, evaluated, held_from
 from prl.report.estimates.measured import Measured
 from prl.report.figures.canvas import Canvas
 from prl.report.figures.curves import Line, Panel, line_through, lines_figure
 from prl.report.figures.drawing import OTHER_COLOURS, SLATE
 from prl.report.figures.interval_figure import Dot, dots_figure
 from prl.report.figures.stacked_bars import bars_figure
-from prl.report.learning import evaluated, learning_curve, staleness
+from prl.report.learning import learning_curve, staleness
 from prl.report.numbers import Number
 from prl.report.results import StudyResults
 from prl.report.tables import Table, number_in

@@ -9,12 +9,12 @@ from itertools import cycle, pairwise, product
 
 import numpy as np
 
-from prl.records import Record, held_from
+from prl.records import Record, evaluated, held_from
 from prl.report.estimates.measured import Measured
 from prl.report.figures.canvas import Canvas
 from prl.report.figures.curves import Line, Panel, lines_figure
 from prl.report.figures.drawing import OTHER_COLOURS
-from prl.report.learning import evaluated, staleness
+from prl.report.learning import staleness
 from prl.report.results import StudyResults
 from prl.report.tables import Row, Table
 from prl.statistics import bootstrap, interquartile_mean, mean, ratio_of_means

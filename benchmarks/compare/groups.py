@@ -35,7 +35,8 @@ from prl.machine_load import LoadWatch
 from prl.own_files import check_own
 from prl.redaction import redacted
 from prl.study.machine.build import Build
-from prl.study.running.freshness import SCHEMA_VERSION, read_json, write_json
+from prl.records import SCHEMA_VERSION
+from prl.study.running.freshness import read_json, write_json
 
 KIND = "comparison"
 

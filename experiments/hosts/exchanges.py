@@ -22,7 +22,8 @@ from pathlib import Path
 from typing import Any
 
 from prl.study.machine.build import Build, BuildError, describe_build
-from prl.study.running.freshness import SCHEMA_VERSION, write_json
+from prl.records import SCHEMA_VERSION
+from prl.study.running.freshness import write_json
 from . import isolation, run
 from .link import Link, measure, parse_bandwidth, parse_delay, two_hosts
 from prl.launcher import one_host_environment

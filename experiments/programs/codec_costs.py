@@ -16,7 +16,8 @@ from pathlib import Path
 from typing import Any
 
 from prl.study.machine.build import Build, describe_build
-from prl.study.running.freshness import SCHEMA_VERSION, write_json
+from prl.records import SCHEMA_VERSION
+from prl.study.running.freshness import write_json
 
 RECORD_KIND = "codec_costs"
 _REPETITIONS = 2

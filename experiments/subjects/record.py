@@ -20,9 +20,9 @@ import gymnasium
 from experiments.hosts.link import parse_delay
 from experiments.subjects.launch import Document, Work, run_subject
 from prl.measuring import turns
+from prl.records import SCHEMA_VERSION
 from prl.study.machine.build import Build, BuildError, describe_build
 from prl.study.planning.runs import THEN
-from prl.study.running.freshness import SCHEMA_VERSION
 
 ROOT = Path(__file__).resolve().parents[2]
 Training = Callable[[argparse.Namespace], Document]

@@ -110,7 +110,7 @@ class _Row:
         return {name.removeprefix("--"): value for name, value in zip(words[::2], words[1::2], strict=True)}
 
 
-# Users' study files name these lists, so each keeps the modes that it was released with.
+# Users' study files name these lists, so their modes must not change.
 _GRID = ("grid",)
 _BOTH = ("grid", "curve")
 MODES = (
@@ -191,11 +191,6 @@ def mode_of(workers: int, place: str, form: Form) -> Mode:
     options = f"--collect {place} --workers {workers} {form_options(place, form)}"
     who = "1 thread" if (workers, place) == (1, "threads") else f"{workers} {PLACES[place]}"
     return Mode(f"{who}, {form.workers}", options.strip())
-
-
-def value_of(option: str, problem: Sequence[str]) -> str | None:
-    words = [part for word in problem for part in (word.split("=", 1) if word.startswith("--") else [word])]
-    return words[words.index(option) + 1] if option in words[:-1] else None
 
 
 def network_name(configuration: Mapping[str, Any]) -> str:

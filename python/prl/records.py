@@ -54,6 +54,12 @@ def return_key(record: Record) -> str:
     return "training_return" if record.get("return_kind") == "training" else "evaluation_return"
 
 
+def evaluated(record: Record) -> list[Record]:
+    """The points of the curve that have such a return."""
+    key = return_key(record)
+    return [point for point in record.get("curve", ()) if point.get(key) is not None]
+
+
 def is_unseeded(record: Record) -> bool:
     """Whether it is of a command without {seed}, whose runs may all be the same training."""
     return record.get("kind") == COMMAND and "seed" not in record["configuration"]
@@ -69,7 +75,7 @@ def has_unit(record: Record) -> bool:
 def held_from(record: Record, threshold: float, in_a_row: int, axis: str) -> float:
     """Steps or seconds at the first of `in_a_row` evaluations at or above the threshold; infinity if there are none."""
     key = return_key(record)
-    points = [point for point in record["curve"] if point.get(key) is not None]
+    points = evaluated(record)
     for first in range(len(points) - in_a_row + 1):
         if all(point[key] >= threshold for point in points[first : first + in_a_row]):
             return float(points[first][axis])

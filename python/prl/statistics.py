@@ -146,12 +146,3 @@ def _t_interval(value: float, values: NDArray[np.float64], n: int, tail: float, 
     deviation = float(np.std(np.log(values) if positive else values))
     reach = float(special.stdtrit(n - 1, 1 - tail)) * math.sqrt(n / (n - 1)) * deviation
     return (value * math.exp(-reach), value * math.exp(reach)) if positive else (value - reach, value + reach)
-
-
-def paired_ratio(numerators: Sequence[float], denominators: Sequence[float], tail: float = _TAIL) -> Estimate:
-    """Mean over mean of two rows whose launches ran side by side. A single numerator is held against all denominators
-    and gets no interval. `tail`: as of bootstrap()."""
-    if len(numerators) == 1 and len(denominators) > 1:
-        return Estimate(numerators[0] / float(np.mean(denominators)), math.nan, math.nan, 1)
-    pairs = np.stack([np.asarray(numerators, float), np.asarray(denominators, float)], axis=1)
-    return bootstrap([pairs], ratio_of_means, tail, positive=True)

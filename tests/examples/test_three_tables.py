@@ -19,7 +19,7 @@ specification.loader.exec_module(script)
 
 def test_it_gives_the_figures_of_the_reference_report(reference):
     study = reference.studies["ppo"]
-    with unpacked(ROOT / "results/reference/default/records", "ppo.tar.xz") as folder:
+    with unpacked(ROOT / "results/reference/default/records/ppo.tar.xz") as folder:
         for name in script.REPORTED_SPEEDUPS:
             assert script.speedup(folder, name) == pytest.approx(study.estimate("speedup", name).value)
         convergence = study.item("convergence")

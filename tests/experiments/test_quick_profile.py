@@ -15,10 +15,10 @@ import synthetic
 from program import PRL, ROOT
 from small_task import status_of, task_of
 
-from prl.modes import value_of
+from prl.options import typed
 from prl.report import command as report
 from prl.report import difference
-from prl.report.records.archive import plan_in, unpacked
+from prl.report.records.archive import unpacked
 from prl.report.writing import write_report
 from prl.study import reproduce
 from prl.study.costs.calibration import StepCosts
@@ -47,12 +47,6 @@ def planned_runs(cores):
     build = model_build(cores)
     studies = studies_of_profile(STUDIES, QUICK, cores)
     return [run for study in studies for stage in study.stages(PROFILE, build, StepCosts()) for run in stage.runs]
-
-
-def test_every_row_of_a_released_quick_run_is_still_planned():
-    planned = {run.cell.name for run in planned_runs(2)}
-    released = {run["cell"] for path in ROOT.glob("tests/stored/*/quick.tar.xz") for run in plan_in(path)["runs"]}
-    assert released and released - planned == set()
 
 
 @pytest.mark.parametrize("cores", [1, 2, 6, 32, 96])
@@ -95,7 +89,7 @@ def test_only_the_smoke_profile_lacks_the_grid_and_only_the_quick_one_has_the_cu
 def test_the_documents_tables_get_whole_rounds_of_steps_that_compute_where_they_fit(cores, workers):
     runs = [run for run in planned_runs(cores) if run.cell.regime == "busy"]
     assert {run.cell.workers for run in runs} == workers
-    assert all(value_of("--steps-per-round", run.arguments) == "2048" for run in runs)
+    assert all(typed(run.arguments)["--steps-per-round"] == "2048" for run in runs)
 
 
 def test_a_row_of_the_grid_has_stored_steps_until_its_settings_change(tmp_path, monkeypatch):
@@ -121,7 +115,7 @@ def test_every_learner_of_the_grid_has_the_serial_batch_and_is_evaluated_after_t
             sizes = record["configuration"]
             batches.add((sizes["environments"] / batches_a_round, sizes["steps_per_round"] / batches_a_round))
             if training := stored_steps._training_of(cell):
-                evaluated_after.add(int(value_of("--evaluate-every", training.split())) * sizes["steps_per_round"])
+                evaluated_after.add(int(typed(training.split())["--evaluate-every"]) * sizes["steps_per_round"])
         assert len(batches) == len(evaluated_after) == 1
 
 

@@ -8,9 +8,11 @@ from matplotlib import pyplot as plt
 from prl.errors import Error
 from prl.report import command
 from prl.report.figures.drawing import BLUE, ORANGE, figure_options, legend_label, saved_forms, style
+from prl.report.figures.interval_figure import Dot, dots_figure
 from prl.report.figures.user_style import read_style
 from prl.report.render.latex import table_latex
 from prl.report.tables import Row, Table
+from prl.statistics import Estimate
 
 
 def draw(text="title"):
@@ -100,3 +102,12 @@ def test_a_long_table_is_continued_with_every_row_and_one_label():
     assert re.findall(r"row(\d+) &", latex) == [str(index) for index in range(50)]
     assert latex.count("name & text") == latex.count(r"\bottomrule") > 1
     assert latex.count(r"\label") == 1
+
+
+def test_a_style_sets_the_width_of_rows_of_text_but_does_not_squeeze_them():
+    dots = [Dot(f"row {row}", Estimate(1.5, 1.4, 1.6, 5)) for row in range(8)]
+    with figure_options({"figure.figsize": (5, 1)}), style("dots"):
+        drawing = dots_figure({("", ""): dots}, "speedup").drawing
+        height = drawing.get_figheight()
+        saved_forms(drawing)
+    assert tuple(drawing.get_size_inches()) == (5, height)

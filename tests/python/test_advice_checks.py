@@ -14,7 +14,8 @@ from prl.advice.problem import Problem
 from prl.advice.question import Question
 from prl.errors import Error
 from prl.measuring.clock import OutOfTime
-from prl.modes import value_of, with_usual_names
+from prl.modes import with_usual_names
+from prl.options import typed
 
 
 @pytest.fixture
@@ -26,8 +27,8 @@ def advise(monkeypatch):
             if next(count) >= launches:
                 raise OutOfTime
             words = options.split()
-            alone = value_of("--collect", words) == "serial" and "--learner-threads" not in words
-            shards = int(value_of("--shards", words) or (1 if alone else 2))
+            alone = typed(words).get("--collect") == "serial" and "--learner-threads" not in words
+            shards = int(typed(words).get("--shards") or (1 if alone else 2))
             record = {"steps_per_second": 100.0 if alone else parallel_speed, "configuration": {"shards": shards}}
             return record | {"parameters_digest": f"{shards} {digest(words)}"}
 

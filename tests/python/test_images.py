@@ -12,10 +12,14 @@ from image_envs import Noise
 
 from prl.env_host.atari import AtariBatch
 from prl.env_host.errors import ContractError
-from prl.env_host.images import image_of
+from prl.env_host.images import image_in, stack_of
 from prl.env_host.shared_batch import IDLE, LAST_STEP, RESET, STEP, TRUNCATED
 
 gymnasium.register_envs(ale_py)
+
+
+def image_of(environment):
+    return image_in(environment.observation_space, stack_of(environment))
 
 
 @pytest.mark.parametrize(

@@ -11,7 +11,6 @@ from benchmarks import coverage
 from prl.measuring.control import control_text
 from prl.measuring.decisions import Side, compared, may_stop
 from prl.measuring.estimates import LOOKS, fastest_over_fastest, independent_values, speedup, typical
-from prl.measuring.placement import by_placement
 from prl.measuring.series import Series, Speedup, in_turns, spread
 
 
@@ -109,15 +108,6 @@ def test_passes_alternate_and_each_series_is_spread_over_the_whole_run():
     few, many = (Series(lambda *_: 1, {"a": passes}) for passes in (4, 40))
     places = [at / 44 for at, one in enumerate(spread(few, many)) if one is few]
     assert [math.floor(4 * place) for place in places] == [0, 1, 2, 3]
-
-
-def test_each_placement_has_its_own_speedup_and_share():
-    found = by_placement([3.0, 2.0, 3.0, 3.0], [2.0] * 4, ["near", "apart", "near", "near"])
-    assert {name: (share, gain.value) for name, (share, gain) in found.items()} == {
-        "near": (0.75, 1.5),
-        "apart": (0.25, 1.0),
-    }
-    assert by_placement([3.0, 2.0], [2.0] * 2, ["near"] * 2) == {}
 
 
 def test_the_control_names_what_it_can_resolve_and_warns_if_it_differs_from_itself():

@@ -9,7 +9,7 @@ import pytest
 from scipy.special import stdtrit
 
 from prl import statistics
-from prl.statistics import bootstrap, interquartile_mean, mean, median, paired_ratio, tail_probability
+from prl.statistics import bootstrap, interquartile_mean, mean, median, ratio_of_means, tail_probability
 
 
 def test_interquartile_mean_by_hand() -> None:
@@ -73,7 +73,7 @@ def test_a_tail_that_no_resample_lies_in_has_a_t_interval() -> None:
 
 
 def test_few_ratios_have_an_interval_above_0() -> None:
-    ratio = paired_ratio([1.0, 2.0, 4.0], [1.0, 1.0, 1.0])
+    ratio = bootstrap([[(1.0, 1.0), (2.0, 1.0), (4.0, 1.0)]], ratio_of_means, positive=True)
     assert ratio.low > 0
     assert ratio.high / ratio.value == pytest.approx(ratio.value / ratio.low)
 
@@ -114,22 +114,9 @@ def test_interval_may_end_at_infinity_but_is_never_nan() -> None:
 def test_pairs_cancel_what_both_share() -> None:
     # A machine that drifts by a factor of two between launches: each launch's ratio is 3 exactly.
     serial = [100.0, 150.0, 200.0, 120.0, 180.0]
-    ratio = paired_ratio([3 * value for value in serial], serial)
+    ratio = bootstrap([[(3 * value, value) for value in serial]], ratio_of_means)
     assert ratio.value == pytest.approx(3.0)
     assert ratio.low == pytest.approx(3.0) and ratio.high == pytest.approx(3.0)
-
-
-def test_single_launch_is_held_against_all_of_the_base() -> None:
-    ratio = paired_ratio([6.0], [1.0, 2.0, 3.0])
-    assert (ratio.value, ratio.n) == (3.0, 1)
-    assert math.isnan(ratio.low)
-
-
-@pytest.mark.filterwarnings("error")
-def test_two_that_never_got_there_have_no_ratio() -> None:
-    ratio = paired_ratio([math.inf], [math.inf])
-    assert math.isnan(ratio.value)
-    assert paired_ratio([math.inf], [2.0]).value == math.inf
 
 
 def test_a_wrapped_median_has_the_interval_of_a_median() -> None:

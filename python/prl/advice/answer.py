@@ -101,8 +101,7 @@ def _rival(row: Record, best: Record) -> str:
     """Compares a mode with the advised one over their shared passes, which are more than those with the serial run."""
     own = row.get("speed_over_leader")
     ratio = own["value"] if own else row["speedup"]["value"] / best["speedup"]["value"]
-    # Findings of earlier releases do not say which modes are tied.
-    tie = ", a tie" if row.get("tied", round(ratio, 2) >= 1) else ""
+    tie = ", a tie" if row.get("tied") else ""
     if round(ratio, 2) > 1 and row.get("not_ranked"):
         tie = f", not ranked since {row['not_ranked']}"
     return f"also timed: {row['mode']}, {ratio:.2f} of its steps/s{tie}"

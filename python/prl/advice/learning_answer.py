@@ -37,9 +37,7 @@ def _step_cost(row: Record) -> str:
 
 
 def _basis_of_step_cost(row: Record) -> list[str]:
-    """A sentence on what the prediction of steps rests on. Advice from an earlier release has no such prediction."""
-    if "predicted_steps" not in row:
-        return []
+    """A sentence on what the prediction of steps rests on."""
     if not row["predicted_steps"]:
         return ["More environments may need more steps to learn. There is no prediction of that for this algorithm."]
     tasks = ", ".join(row["predicted_steps"]["critical_batches"])

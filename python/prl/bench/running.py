@@ -31,7 +31,7 @@ from prl.report.pages import screen_text, table_text
 from prl.report.render.terminal import WIDTH
 from prl.study.running.freshness import write_json
 from prl.suite import SUITE
-from prl.text_table import line_width
+from prl.line_width import line_width
 
 # Hundreds of rows, and those that start interpreters for one figure, run only where a filter asks for them.
 _BY_FILTER = re.compile(

@@ -12,10 +12,10 @@ import numpy as np
 from numpy.typing import NDArray
 
 from prl.env_host.actions import reader_of
-from prl.env_host.batch import LARGEST_INT
 from prl.env_host.description import Description
 from prl.env_host.errors import ContractError
 from prl.env_host.images import Image
+from prl.env_host.inspection import LARGEST_INT
 from prl.env_host.shared_batch import GAME_GOES_ON, LAST_STEP, RESET, STEP, TERMINATED, TRUNCATED, Shape, SharedBatch
 
 _SET_BY_PRL = ("game", "num_envs", "batch_size", "autoreset_mode")

@@ -26,7 +26,6 @@ from prl.env_host.setting import Setting
 from prl.env_host.shared_batch import LAST_STEP, RESET, STEP, TERMINATED, TRUNCATED, Shape, SharedBatch
 from prl.env_host.world import World, scalar_reward
 
-LARGEST_SIZE, LARGEST_INT = inspection.LARGEST_SIZE, inspection.LARGEST_INT
 # The library's steps bypass PrecisionWatch and EarlierInfoWatch, so Python takes this many first if either is needed.
 _WATCHED_STEPS = 1000
 OLD_API = f"that is the old Gym API, which Shimmy's GymV21CompatibilityV0 wrapper converts; or {WRAP}"
@@ -173,7 +172,7 @@ class Batch:
             elif command == RESET:
                 began = perf_counter()
                 # Many simulators take no larger seed than a C int.
-                self._seed(i, shared.seeds[i] & LARGEST_INT)
+                self._seed(i, shared.seeds[i] & inspection.LARGEST_INT)
                 shared.reset_seconds[0] += perf_counter() - began
 
     def _take_result(self, shared: SharedBatch, i: int, result: Any) -> None:

@@ -68,7 +68,3 @@ def stack_of(environment: Any) -> int:
     except AttributeError:
         return 1
     return stack if isinstance(stack, int) and stack > 0 else 1
-
-
-def image_of(environment: Any) -> Image | None:
-    return image_in(environment.observation_space, stack_of(environment))

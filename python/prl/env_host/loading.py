@@ -219,8 +219,3 @@ class Factory:
         if made.num_envs != count:
             raise ContractError(f"it was given num_envs={count}, and made a vector environment of {made.num_envs}")
         return made
-
-
-def factory_of(name: str, arguments: Sequence[str], rescale: bool = False) -> Callable[..., Any]:
-    factory = Factory(name, arguments, rescale)
-    return lambda index=0: factory.single(factory.call(index))

@@ -8,14 +8,9 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from prl.records import Record
+from prl.records import Record, evaluated
 from prl.statistics import Estimate, bootstrap, interquartile_mean
 from prl.study.quantities import evaluation_returns
-
-
-def evaluated(record: Record) -> list[Record]:
-    """The points of the curve that have an evaluation."""
-    return [point for point in record["curve"] if point.get("evaluation_return") is not None]
 
 
 def learning_curve(runs: Sequence[Record], axis: str, points: int) -> dict[float, Estimate]:

@@ -118,9 +118,3 @@ def write_parts(output: Path, parts: Mapping[str, Files], whole_report: bool = F
     for name, content in {LIST_NAME: json_bytes(document), **files}.items():
         (output / name).parent.mkdir(parents=True, exist_ok=True)
         replace_file(output / name, content)
-
-
-def write_files(output: Path, files: Files) -> None:
-    """Writes a page that stands alone, with its tables and figures. Raises ValueError like write_parts()."""
-    page = next((name for name in sorted(files) if name.endswith(".md")), min(files))
-    write_parts(output, {page: files})

@@ -7,6 +7,7 @@ import textwrap
 from collections.abc import Sequence
 
 from prl.interleave import clock
+from prl.line_width import line_width
 from prl.modes import with_usual_spelling
 from prl.study.costs.measuring import stored_costs
 from prl.study.machine.hosts import hostfile_warnings
@@ -18,7 +19,6 @@ from prl.study.running.freshness import RecordError, is_fresh
 from prl.study.running.progress import Progress
 from prl.study.running.sittings import expected_repeats
 from prl.study.warning import warn
-from prl.text_table import line_width
 
 _WIDTH = 100
 

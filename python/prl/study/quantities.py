@@ -11,7 +11,7 @@ from functools import partial
 from operator import itemgetter
 
 from prl.losses import LOSS_NAMES, can_explain, losses_of
-from prl.records import COMMAND, Record, held_from, return_key
+from prl.records import COMMAND, Record, evaluated, held_from, return_key
 from prl.study import kinds
 
 Function = Callable[..., float]
@@ -62,12 +62,11 @@ def _seconds_to_target(record: Record, target: float, in_a_row: int) -> float:
 
 
 def evaluation_returns(record: Record) -> list[float]:
-    returns = (point.get(return_key(record)) for point in record.get("curve", ()))
-    return [value for value in returns if value is not None]
+    return [point[return_key(record)] for point in evaluated(record)]
 
 
 def evaluation_steps(record: Record) -> list[int]:
-    return [point["steps"] for point in record.get("curve", ()) if point.get(return_key(record)) is not None]
+    return [point["steps"] for point in evaluated(record)]
 
 
 def _seconds_until(record: Record, moment: float) -> float:

@@ -18,7 +18,8 @@ from prl.bench.results import is_measurement, rate_units, short_name, wall_secon
 from prl.launcher import BenchmarkError
 from prl.report.records import describe_machine
 from prl.study.machine.build import BuildError, describe_build
-from prl.study.running.freshness import SCHEMA_VERSION, RecordError, read_json, write_json
+from prl.records import SCHEMA_VERSION
+from prl.study.running.freshness import RecordError, read_json, write_json
 from prl.suite import SUITE
 
 KIND = "limits"

@@ -22,7 +22,6 @@ class Fastest:
 
     speedup: Measured  # the highest speedup of an unbeaten subject, with its interval widened for that selection
     tied: tuple[str, ...]  # the other unbeaten subjects
-    qualified: bool  # false if no subject meets the comparison's `only_if`
     winner: str = ""  # the subject or the baseline that beats each rival, if there is one
     baseline_is_beaten: bool = False
     simplest: str = ""  # the unbeaten configuration to recommend, which may be the baseline
@@ -98,7 +97,6 @@ def fastest(estimates: Estimates, comparison: str) -> Fastest | None:
     return Fastest(
         speedup=replace(widened, id=f"{comparison}:fastest", cells=cells, faults=best.faults),
         tied=tuple(cell for cell in unbeaten if cell != best.subject),
-        qualified=bool(qualified),
         winner=simplest if beats_each_rival else "",
         baseline_is_beaten=bool(simplest) and baseline not in leaders,
         simplest=simplest,

@@ -14,7 +14,7 @@ from decimal import Context
 from itertools import accumulate, pairwise
 from statistics import fmean, median
 
-from prl.records import COMMAND, Record, has_unit, return_key
+from prl.records import COMMAND, Record, evaluated, has_unit, return_key
 
 WINDOWED = ("steps_to_target", "restricted_steps_to_target", "seconds_to_target", "holds_target")
 _GAPS = 4  # the number of gaps between the five evaluations that hold a target in prl's own studies
@@ -23,10 +23,6 @@ _MEANS_OF_100_EPISODES = (
     *("rollout/ep_rew_mean", "reward/reward", "Train/mean_reward", "Training/mean_reward"),
     *("env_runners/episode_return_mean", "episode_reward_mean", "env_runner_results/episode_return_mean"),
 )
-
-
-def _points(record: Record) -> list[Record]:
-    return [point for point in record.get("curve", ()) if point.get(return_key(record)) is not None]
 
 
 def _least_return(shown: float, digits: int | None) -> float:
@@ -40,7 +36,7 @@ def _least_return(shown: float, digits: int | None) -> float:
 
 def is_hidden_by_rounding(record: Record, target: float) -> bool:
     """Whether the program printed a return that may have been on either side of the target."""
-    returns = [point[return_key(record)] for point in _points(record)]
+    returns = [point[return_key(record)] for point in evaluated(record)]
     return any(_least_return(shown, record.get("return_digits")) < target <= shown for shown in returns)
 
 
@@ -61,7 +57,7 @@ class Window:
         return all(sum(margins[begin:end]) >= 0 for begin, end in pairwise([*ends, len(margins)]))
 
     def _reached_at(self, record: Record, target: float) -> Record | None:
-        points = _points(record)
+        points = evaluated(record)
         key = return_key(record)
         if "episode_return" in points[0] and not self.averages_episodes:
             key = "episode_return"
@@ -85,7 +81,7 @@ class Window:
 
     def measure(self, quantity: str, target: float, record: Record) -> float:
         """One of the WINDOWED quantities, or NaN for a run without returns."""
-        if not _points(record):
+        if not evaluated(record):
             return math.nan
         point = self._reached_at(record, target)
         if quantity == "holds_target":
@@ -100,7 +96,7 @@ def window_of(runs: Sequence[Record]) -> Window | None:
     if not any(run.get("kind") == COMMAND for run in runs):
         return None
     axis = "steps" if all(map(has_unit, runs)) else "seconds"
-    curves = [[0, *(point[axis] for point in points)] for points in map(_points, runs) if points]
+    curves = [[0, *(point[axis] for point in points)] for points in map(evaluated, runs) if points]
     widths = [_SHARE_OF_RUN * min((places[-1] for places in curves), default=0)]
     for places in curves:
         gaps = [after - before for before, after in pairwise(places)]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import textwrap
 from dataclasses import dataclass
 from typing import Any
 
@@ -12,10 +11,7 @@ from matplotlib.axis import Axis, XAxis
 from matplotlib.figure import Figure as Drawing
 from matplotlib.ticker import FixedLocator, LogLocator, NullLocator
 
-from prl.report.figures.user_style import PHONE_INCHES
-
 WIDE_INCHES = 12.4  # fills the HTML page
-_PHONE_TITLE_LETTERS = 56
 
 
 @dataclass(frozen=True)
@@ -40,8 +36,6 @@ class Canvas:
 def new_canvas(inches: tuple[float, float], title: str = "", fit: bool = False, **grid: Any) -> Canvas:
     """An empty figure. `grid` has the options of Matplotlib's subplots(), such as `ncols` and `sharey`."""
     drawing, panels = plt.subplots(figsize=inches, squeeze=False, layout="constrained", **grid)
-    if inches[0] <= PHONE_INCHES:
-        title = "\n".join(textwrap.fill(line, _PHONE_TITLE_LETTERS) for line in title.splitlines())
     if title:
         drawing.suptitle(title, fontsize=10.5)
     return Canvas(drawing, list(panels.flat), fit)

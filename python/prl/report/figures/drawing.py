@@ -95,10 +95,6 @@ def mode_colour(name: str) -> str:
     return next((colour for mode, colour in MODE_COLOURS.items() if mode.lower() in words), "")
 
 
-def has_user_size() -> bool:
-    return "figure.figsize" in (_user_style.get() or {})
-
-
 def legend_label(text: str) -> str:
     """Matplotlib omits a label from the legend if it starts with an underscore."""
     return f"\N{ZERO WIDTH SPACE}{text}" if text.startswith("_") else text

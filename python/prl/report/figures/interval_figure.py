@@ -14,6 +14,7 @@ from matplotlib.axes import Axes
 from prl.report.estimates.measured import FAILED_CHECK, faults_of
 from prl.report.figures.canvas import WIDE_INCHES, Canvas, new_canvas
 from prl.report.figures.drawing import BLACK, GREY, SLATE
+from prl.report.figures.user_style import TEXT_ROWS
 from prl.report.numbers import is_unreached, number, says_nothing
 from prl.statistics import Estimate
 
@@ -122,6 +123,6 @@ def dots_figure(
         axes.set(ylim=(lines - 1, -0.7), yticks=[], xlabel=axis_label)
         axes.spines["left"].set_visible(False)
         axes.minorticks_off()
-    canvas.drawing.set_figheight(1.3 + 0.16 * lines)
+    canvas.drawing.set(figheight=1.3 + 0.16 * lines, label=TEXT_ROWS)
     canvas.legend(columns=2 * columns)
     return canvas

@@ -20,8 +20,8 @@ from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
 from matplotlib.text import Text
 
-# A figure of this width keeps its labels legible on a screen of 390 pixels.
-PHONE_INCHES = 4.6
+# The label of a figure whose rows are lines of text, which would overlap in less room.
+TEXT_ROWS = "text rows"
 _COLOUR_PROPERTIES = {
     Line2D: ("color", "markerfacecolor", "markeredgecolor"),
     Patch: ("facecolor", "edgecolor"),
@@ -92,8 +92,7 @@ def resize(drawing: Drawing, settings: Mapping[str, Any]) -> None:
     wanted_size = settings.get("font.size", drawn_size)
     if "figure.figsize" in settings:
         width, height = settings["figure.figsize"]
-        if drawing.get_figwidth() == PHONE_INCHES:
-            # The rows of this figure are lines of text, which would overlap in less room.
+        if drawing.get_label() == TEXT_ROWS:
             height = max(height, drawing.get_figheight() * wanted_size / drawn_size)
         drawing.set_size_inches(width, height)
     texts_by_setting = _texts_by_setting(drawing)

@@ -60,10 +60,6 @@ class RecordSet:
     def study_of(self, cell: str) -> str:
         return str(self.plan["cells"][cell]["study"])
 
-    def without_stale(self) -> RecordSet:
-        runs = {cell: of_cell for cell, of_cell in self.runs.items() if cell not in self.stale}
-        return replace(self, runs=runs, missing=self.missing | self.stale, stale={})
-
     def as_measured(self, study: str) -> RecordSet:
         """With the machine that measured the study, if all its records are stale and come from another one."""
         machines = [origin_of(self.plan, [cell])["machine"] for cell in self.stale if self.study_of(cell) == study]

@@ -8,9 +8,8 @@ import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any
 
-from prl.study.running.freshness import RecordError, read_json
+from prl.study.running.freshness import RecordError
 
 
 def _extract(archive: Path, scratch: Path) -> None:
@@ -36,9 +35,9 @@ def records_in(folder: Path) -> Path:
 
 
 @contextmanager
-def unpacked(folder: Path, pattern: str = "*.tar.xz") -> Iterator[Path]:
+def unpacked(folder: Path) -> Iterator[Path]:
     """The folder itself, or a temporary one with its files and those of its archives. Raises RecordError."""
-    candidates = sorted(folder.glob(pattern)) if folder.is_dir() else [folder, Path(f"{folder}.tar.xz")]
+    candidates = sorted(folder.glob("*.tar.xz")) if folder.is_dir() else [folder, Path(f"{folder}.tar.xz")]
     if not (archives := [path for path in candidates if path.is_file()]):
         yield folder
         return
@@ -53,15 +52,3 @@ def unpacked(folder: Path, pattern: str = "*.tar.xz") -> Iterator[Path]:
             yield scratch
         except RecordError as error:
             raise RecordError(str(error).replace(name, str(folder))) from error
-
-
-def plan_in(folder: Path) -> dict[str, Any]:
-    """The plan of a result folder, without unpacking the studies' archives. Raises RecordError."""
-    if folder.name.endswith((".tar.xz", ".json")) and not folder.exists():
-        raise RecordError(f"{folder} is missing")
-    for pattern in ("plan.tar.xz", "*.tar.xz"):
-        with unpacked(records_in(folder), pattern) as files:
-            if (files / "plan.json").is_file():
-                return read_json(files / "plan.json", "plan")
-    way_on = "run `make reproduce` first, or add PROFILE=quick to your make command if you made a quick run"
-    raise RecordError(f"{records_in(folder)}/plan.json is missing: no records there; {way_on}")

@@ -43,5 +43,5 @@ def wrapped(command: str) -> str:
     return "\n".join(lines)
 
 
-def train_command(options: Options, program: str = "prl") -> str:
-    return wrapped(shlex.join([program, "train", *words_of(options)]))
+def train_command(options: Options) -> str:
+    return wrapped(shlex.join(["prl", "train", *words_of(options)]))

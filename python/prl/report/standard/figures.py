@@ -59,12 +59,12 @@ def colours_of(cells: Sequence[Cell]) -> dict[str, str]:
     return colours
 
 
-def phases_figure(training: Training, inches: float = 8.2) -> Canvas | None:
+def phases_figure(training: Training) -> Canvas | None:
     """Stacked bars of where each mode of a whole training spent its seconds."""
     runs = training.runs
     if not runs:
         return None
-    canvas = new_canvas((inches, 1.3 + 0.3 * len(runs)), fit=True)
+    canvas = new_canvas((8.2, 1.3 + 0.3 * len(runs)), fit=True)
     (axes,) = canvas.panels
     parts = {phase: [run.phases[phase] for run in runs] for phase in runs[0].phases}
     draw_bars(axes, [legend_label(run.label) for run in runs], parts)

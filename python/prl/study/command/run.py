@@ -16,7 +16,7 @@ from pathlib import Path
 
 from prl.launcher import stop_by_signals
 from prl.output_file import replace_file
-from prl.records import COMMAND, Record
+from prl.records import COMMAND, SCHEMA_VERSION, Record
 from prl.redaction import redacted_message, secrets_in, without_words
 from prl.study.command.cell import steps_factor
 from prl.study.command.printed import PrintedTables, add_matches
@@ -27,7 +27,7 @@ from prl.study.command.reports import Reports, printable, read_events, text_line
 from prl.study.command.sources import Reader, best_source, settle_unit
 from prl.study.machine.build import BuildError, describe_build
 from prl.study.planning.placeholders import fill
-from prl.study.running.freshness import SCHEMA_VERSION, write_json
+from prl.study.running.freshness import write_json
 
 _RUN_SECONDS = 600.0
 _MOST_CHARACTERS = 300

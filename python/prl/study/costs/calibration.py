@@ -25,7 +25,7 @@ from statistics import median
 from typing import Any
 
 from prl.study.documents import Documents
-from prl.study.running.freshness import SCHEMA_VERSION
+from prl.records import SCHEMA_VERSION
 
 FILE_NAME = "calibration.json"
 D4_PARAMETERS = 67_331

@@ -31,7 +31,7 @@ class Build:
     cells: tuple[dict[str, Any], ...]
     gpu_reason: str = "the runner says nothing of a GPU"  # why kernels cannot run on a device; empty if they can
     gpu_learner_reason: str = "the runner says nothing of LibTorch on a GPU"  # why that cannot learn there; empty if it can
-    modes: tuple[dict[str, Any], ...] = ()  # the rows of the runner's table; earlier releases list none
+    modes: tuple[dict[str, Any], ...] = ()  # the rows of the runner's table
     gpus: tuple[str, ...] = ()  # the names of those that the driver shows
     cuda_reason: str = ""  # why --device cuda cannot train prl's own networks; empty if it can, or the runner does not say
     driver_failed: bool = False  # whether `cuda_reason` is a fault of NVIDIA's driver, which then shows no GPUs

@@ -11,7 +11,7 @@ from typing import Any
 
 from prl.study.machine.build import Build
 from prl.study.machine.hosts import Host
-from prl.study.running.freshness import SCHEMA_VERSION
+from prl.records import SCHEMA_VERSION
 from prl.study.planning.configuration import Configuration
 from prl.study.planning.placeholders import fill
 from prl.study.planning.profile import Profile

@@ -222,7 +222,7 @@ class Column(_Keys):
     otherwise: str | None = None
     shows: Annotated[str, _among("value", "value", "n", "bound", "runs", "oversubscribed")] = "value"
     format: Annotated[str, _among("value", "number", "whole", "percent", "size", "seeds")] | None = None
-    interval: Annotated[str, _among("value", "column", "inline", "joined")] | None = None
+    interval: Annotated[str, _among("value", "column", "inline")] | None = None
     digits: Annotated[int, Field(ge=1, le=15), _give("a whole number from 1 to 15")] | None = None
     scale: AboveZero | None = None
     numeric: bool | None = None

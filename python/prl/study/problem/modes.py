@@ -194,7 +194,7 @@ def candidates(
     listed: Sequence[Record] = (),
     steps_block: bool = False,
 ) -> list[Mode]:
-    """The modes to try. `listed` are the modes of `prl list --json`; without them, those of the releases are tried."""
+    """The modes to try. `listed` are the modes of `prl list --json`; without them, RARER_FORMS are tried."""
     rarer = _rarer_forms(listed)
     modes = []
     for place in PLACES:

@@ -20,7 +20,6 @@ from typing import Any
 
 from prl.errors import Error
 from prl.output_file import replace_file
-from prl.records import SCHEMA_VERSION as SCHEMA_VERSION
 from prl.records import load_record
 from prl.study.running.field_types import wrong_field
 
