@@ -20,10 +20,6 @@ from .run import by_placement, placements_of_runs
 _PLACEMENTS = {"near": "when the cores shared a cache", "apart": "when the cores shared no cache"}
 
 
-def updates_per_second(record: Record) -> float:
-    return float(record["updates_per_second"])
-
-
 @measures(DEVIATION)
 def absolute_error(record: Record) -> float:
     return float(record["error"])
@@ -66,10 +62,6 @@ def recorded_rows(study: StudyResults, parameters: Values) -> Iterator[Values]:
                 row["steps_are"] = "real" if row.get("step_cost", "none") == "none" else "sleeping"
                 row["mode"] = "serial" if row["collect"] == "serial" else f"{row['collect']}, {row['agreement']}"
                 yield row | {"cell": name.removeprefix(f"{study.name}."), "record": record}
-
-
-def largest_value(study: StudyResults, row: Values) -> float:
-    return float(row["record"]["optimum"]["largest_value"])
 
 
 def target_error(study: StudyResults, row: Values) -> float:
