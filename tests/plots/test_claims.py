@@ -139,6 +139,8 @@ def test_a_study_judges_its_own_claim():
         threads = [{"steps_per_second": factor * 104 + seed} for seed in range(9)]
         (judged,) = own_claims(study_results(source, {"g-serial": serial, "g-threads": threads}))
         assert judged.verdict == expected
+    with pytest.raises(ValueError, match="'g-thread'"):
+        study_results(source.replace("g-threads/", "g-thread/"), {})
 
 
 @pytest.mark.parametrize(

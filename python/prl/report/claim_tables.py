@@ -39,9 +39,9 @@ def verdict_table(claims: Sequence[Judged], folder: str) -> Table:
     """A row for each claim, which links to its section on the page of claims."""
     rows = []
     for judged in claims:
-        name = Link(f"{judged.id} {judged.claim.summary}", "claims", judged.id)
+        heading = f"{judged.id} {judged.claim.summary}"
         verdict = str(judged.verdict if judged.group is Group.TESTED else judged.group)
         if judged.claim.emulated and judged.group is Group.TESTED:
             verdict += ", emulated"
-        rows.append(Row([name, verdict, judged.finding or None]))
+        rows.append(Row([Link(heading, "claims", heading), verdict, judged.finding or None]))
     return Table("verdicts", ("claim", "verdict", "measurement"), rows, folder=folder)

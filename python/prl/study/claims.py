@@ -11,6 +11,7 @@ from typing import Annotated, Any, Self
 
 from pydantic import BaseModel, BeforeValidator, ConfigDict, FiniteFloat, ValidationError, model_validator
 
+from prl.study.planning.comparison import match
 from prl.suite import SUITE
 
 FILE = SUITE / "experiments" / "claims.toml"
@@ -104,6 +105,15 @@ def check_ids(claims: Mapping[str, Claim], comparisons: Collection[str]) -> None
             if not (colon and fnmatch.filter(comparisons, comparison)):
                 known = ", ".join(sorted(comparisons))
                 raise ValueError(f"claim.{name}: '{pattern}' is no COMPARISON:SUBJECT/BASELINE with one of {known}")
+
+
+def check_cells(claims: Mapping[str, Claim], cells: Collection[str]) -> None:
+    """Raises ValueError for a limit on a configuration that is none of `cells`, whose names may have {workers}."""
+    for name, claim in claims.items():
+        for pattern in (pattern for part in (*claim.only_if, *claim.parts) for pattern in part.ids):
+            for side in pattern.partition(":")[2].split("/"):
+                if side != "fastest" and not any(match(cell, side) or match(side, cell) for cell in cells):
+                    raise ValueError(f"claim.{name}: '{side}' is no configuration: give one of {', '.join(cells)}")
 
 
 @cache

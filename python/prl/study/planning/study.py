@@ -16,7 +16,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from prl.study.claims import check_ids, claims_of
+from prl.study.claims import check_cells, check_ids, claims_of
 from prl.study.costs.calibration import StepCosts
 from prl.study.functions import check_parameters, functions_of, import_functions
 from prl.study.machine.build import Build
@@ -332,6 +332,7 @@ def _runnable_study(path: Path, name: str, source: str, data: Table) -> Study:
     for cell in study.cells:
         cell_keys.check_placeholders(cell, set().union(*study.amounts.values()))
     claims = claims_of(data)
+    check_cells(claims, [cell.name.removeprefix(f"{name}.") for cell in study.cells])
     if not study.derived:
         check_ids(claims, {declaration.id.removeprefix(f"{name}.") for declaration in study.declarations})
     return study
