@@ -143,11 +143,6 @@ class StudyResults:
             self._tables[name] = self._make_table(name)
         return self._tables[name]
 
-    @property
-    def item_ids(self) -> list[str]:
-        drawn = (*self.file.function_tables, *self.file.figures)
-        return [view.file for view in self.file.views] + [entry.id for entry in drawn]
-
 
 class Results:
     """The studies of a results folder. Each estimate is computed when it is first asked for."""

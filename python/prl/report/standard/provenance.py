@@ -95,5 +95,5 @@ def failed_checks(estimates: Iterable[Measured]) -> Table:
 
 def declared_tables(study: StudyResults) -> list[Table]:
     """All tables of the study's file. Each gets its CSV file, even if the [page] does not show it."""
-    items = map(study.item, study.item_ids)
+    items = map(study.item, study.file.item_ids)
     return [item for item in items if isinstance(item, Table)]

@@ -91,6 +91,11 @@ class Study:
         return [*self.comparisons, *of_columns]
 
     @property
+    def item_ids(self) -> list[str]:
+        """The names of its tables and figures."""
+        return [view.file for view in self.views] + [drawn.id for drawn in (*self.function_tables, *self.figures)]
+
+    @property
     def functions(self) -> list[str]:
         """Each module:function that its estimates, tables and figures need."""
         names = [name for declaration in self.declarations for name in functions_of(declaration).values()]
@@ -331,6 +336,9 @@ def _runnable_study(path: Path, name: str, source: str, data: Table) -> Study:
     cell_keys.check_line_breaks(cell_keys.groups_of(study_file_of(data)))
     for cell in study.cells:
         cell_keys.check_placeholders(cell, set().union(*study.amounts.values()))
+    for item, count in Counter(study.item_ids).items():
+        if count > 1:
+            raise ValueError(f"two tables or figures have the id '{item}', which names their files: choose another")
     claims = claims_of(data)
     check_cells(claims, [cell.name.removeprefix(f"{name}.") for cell in study.cells])
     if not study.derived:
