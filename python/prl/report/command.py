@@ -35,7 +35,7 @@ def _parser() -> argparse.ArgumentParser:
     add("--only", type=_names, default=[], metavar="STUDY,...", help="redraw and print only these studies")
     add("--format", type=_formats, default=[], metavar="pdf,latex", help="also write PDF figures and LaTeX tables")
     add("--style", type=Path, metavar="FILE", help="a Matplotlib style sheet for the figures")
-    add("--study", type=Path, metavar="FILE", help="use this file in place of the stored study, and run its functions")
+    add("--study", type=Path, metavar="FILE", help="replace the stored study by this edited file, and run its functions")
     return parser
 
 

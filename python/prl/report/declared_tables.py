@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
+import numpy as np
+
 from prl.report import numbers
 from prl.report.estimates.measured import Measured
 from prl.report.tables import Cell, Row, Table
@@ -38,6 +40,7 @@ def _value(table: DeclaredTable, column: Column, study: StudyResults, row: Value
         return "yes" if study.is_oversubscribed(cell) else "no"
     if column.function:
         found: Cell = study.call(column.function, row | {"cell": cell})
+        study.check_result(column.function, found, Cell | int | np.number | np.bool_, "a number, an estimate or text")
         return found
     if column.declaration:
         return study.estimator.measure(column.declaration, cell, "")

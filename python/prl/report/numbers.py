@@ -49,10 +49,20 @@ class Number:
         return bool(self.shows_interval and estimate and not math.isnan(estimate.low) and not is_unreached(estimate))
 
     @property
+    def _is_whole_count(self) -> bool:
+        """Whether it is a count, and all that it shows is whole. A mean of counts may not be."""
+        if self.estimate is None or not getattr(self.estimate, "is_count", False):
+            return False
+        shown = [self.value, self.estimate.low, self.estimate.high] if self.has_interval else [self.value]
+        return all(round(float(self.scale * figure), 9).is_integer() for figure in shown)
+
+    @property
     def _decimals(self) -> int:
         """The decimals of the value and its interval. They follow the interval's width where that is the larger."""
         if self.decimals is not None:
             return self.decimals
+        if self._is_whole_count:
+            return 0
         sizes = [self.value]
         if estimate := self.estimate:
             reach = min(estimate.value - estimate.low, estimate.high - estimate.value)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
 from typing import Any
@@ -17,8 +17,10 @@ from prl.report.records import Record, RecordSet
 from prl.report.sentences import filled
 from prl.report.tables import Table
 from prl.statistics import Estimate
-from prl.study.functions import functions_of, report_function
+from prl.study.functions import FunctionError, cause_of, functions_of, report_function
+from prl.study.planning.page import Drawn
 from prl.study.planning.study import Study
+from prl.study.running.freshness import RecordError
 
 
 class StudyResults:
@@ -79,10 +81,26 @@ class StudyResults:
         measured = self.estimator.derived(f"{self.name}.{name}", estimate, list(map(self.full_name, cells)), timed)
         return replace(measured, id=f"{self.name}.{name}:{'/'.join(cells)}")
 
-    def call(self, function: str, *arguments: Any, **keywords: Any) -> Any:
-        """Calls a module:function of the study with these results first. Returns None if it may not run."""
+    def call(self, function: str, /, *arguments: Any, **keywords: Any) -> Any:
+        """Calls a module:function of the study with these results first. Returns None if it may not run.
+
+        Raises FunctionError if it fails.
+        """
         found = report_function(function)
-        return found(self, *arguments, **keywords) if found else None
+        try:
+            result = found(self, *arguments, **keywords) if found else None
+            return list(result) if isinstance(result, Generator) else result
+        except (FunctionError, RecordError):
+            raise
+        except (Exception, SystemExit) as error:
+            cause = cause_of(error, function)
+            raise FunctionError(f"study {self.name}: the function '{function}' failed: {cause}") from error
+
+    def check_result(self, function: str, result: object, kind: Any, wanted: str) -> None:
+        """Raises FunctionError unless a function's result is None or an instance of `kind`."""
+        if result is not None and not isinstance(result, kind):
+            found = type(result).__name__
+            raise FunctionError(f"study {self.name}: the function '{function}' must return {wanted}, not {found}")
 
     @cached_property
     def missing_functions(self) -> list[str]:
@@ -129,16 +147,26 @@ class StudyResults:
                 return filled_table(view, self)
         for drawn in self.file.function_tables:
             table: Table | None = self.call(drawn.function, **drawn.arguments) if drawn.id == name else None
+            self.check_result(drawn.function, table, Table, "a Table")
             if table is not None:
                 return replace(table, id=name, title=drawn.text, folder=self.name)
         return None
+
+    def _draw(self, drawn: Drawn) -> Any:
+        # Matplotlib is imported here, so that tables and terminals do not wait for it.
+        from matplotlib.figure import Figure as Drawing
+
+        from prl.report.figures.canvas import Canvas
+
+        figure = self.call(drawn.function, **drawn.arguments)
+        self.check_result(drawn.function, figure, Canvas | Drawing, "a Matplotlib figure")
+        return figure
 
     def item(self, name: str) -> Table | Figure | None:
         """The table or the figure that the study's file declares under this id."""
         for drawn in self.file.figures:
             if drawn.id == name:
-                draw = partial(self.call, drawn.function, **drawn.arguments)
-                return Figure(f"{self.name}.{name}", draw, drawn.text)
+                return Figure(f"{self.name}.{name}", partial(self._draw, drawn), drawn.text)
         if name not in self._tables:
             self._tables[name] = self._make_table(name)
         return self._tables[name]

@@ -45,8 +45,9 @@ def filled(sentence: str, estimate_of: Callable[[str], Measured | None]) -> str:
             return ""
         estimates[place["id"]] = estimate
     text = PLACE.sub(lambda place: _written(estimates[place["id"]], place["words"].split()), sentence)
+    remarks = []
     if any(estimate.oversubscribed and estimate.depends_on == "timing" for estimate in estimates.values()):
-        text = f"{text.removesuffix('.')} (with more busy workers than cores)."
+        remarks.append("with more busy workers than cores")
     if any(math.isnan(estimate.low) for estimate in estimates.values()):
-        text = f"{text.removesuffix('.')} (too few runs for an interval)."
-    return text
+        remarks.append("too few runs for an interval")
+    return f"{text.removesuffix('.')} ({', and '.join(remarks)})." if remarks else text

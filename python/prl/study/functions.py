@@ -10,6 +10,7 @@ import importlib
 import inspect
 import math
 import sys
+import traceback
 from collections.abc import Callable, Iterable
 from functools import cache
 from pathlib import Path
@@ -25,6 +26,10 @@ _SUITE_FOLDERS = ("experiments", "plots")
 _PLOTS = "prl.suite.plots."
 # The user's functions that a named study file has declared, by module:function.
 _own: dict[str, Function] = {}
+
+
+class FunctionError(ValueError):
+    """A function that a study names has failed, or has returned what its place cannot show."""
 
 
 def _import_own(name: str, directory: Path) -> Function:
@@ -114,6 +119,17 @@ def check_parameters(declaration: Declaration) -> None:
             raise ValueError(f"{declaration.id}: the {key} '{name}' has the wrong parameters: {error}") from error
 
 
+def cause_of(error: BaseException, name: str) -> str:
+    """One line on an error in the module:function `name`, with the last line of the user's module that was running."""
+    text = " ".join(str(error).split())
+    if name not in _own:
+        return text if type(error) is ValueError else f"{type(error).__name__}: {text}"
+    file = getattr(sys.modules.get(name.partition(":")[0]), "__file__", None)
+    frames = [frame for frame in traceback.extract_tb(error.__traceback__) if frame.filename == file]
+    place = f" ({file}, line {frames[-1].lineno}: {frames[-1].line})" if frames else ""
+    return f"{type(error).__name__}: {text}{place}"
+
+
 @cache
 def _warn_of_gap(comparison: str, name: str, cause: str) -> None:
     print(f"prl: warning: {comparison} lacks figures, because '{name}' gave no number: {cause}", file=sys.stderr)
@@ -130,8 +146,9 @@ def guarded(declaration: Declaration, name: str, function: Function) -> Function
         except (Exception, SystemExit) as error:
             # A misspelt key raises the same error as a field that some records rightly lack, so the user must judge.
             if declaration.optional and isinstance(error, KeyError | TypeError | ZeroDivisionError):
-                _warn_of_gap(declaration.id, name, repr(error))
+                _warn_of_gap(declaration.id, name, cause_of(error, name))
                 return math.nan
-            raise ValueError(f"{declaration.id}: the function '{name}' gave no number: {error!r}") from error
+            cause = cause_of(error, name)
+            raise FunctionError(f"{declaration.id}: the function '{name}' gave no number: {cause}") from error
 
     return call

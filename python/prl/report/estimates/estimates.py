@@ -23,6 +23,7 @@ from prl.report.estimates.quantities import IN_A_ROW, bound_of, can_run, kind_of
 from prl.report.estimates.target_window import WINDOWED, Window, window_of
 from prl.report.records import RecordSet
 from prl.statistics import ROUGH, Estimate, Statistic, bootstrap, interquartile_mean, mean, median
+from prl.study.kinds import COUNT
 from prl.study.planning.comparison import Declaration
 from prl.study.quantities import LOSS_QUANTITIES, QUANTITIES, Function, evaluation_returns
 
@@ -323,6 +324,7 @@ class Estimates:
             id=f"{declaration.id}:{'/'.join(cell.removeprefix(f'{declaration.study}.') for cell in cells)}",
             comparison=declaration.id,
             quantity=declaration.quantity.rpartition(":")[2],
+            is_count=not baseline and kind_of(declaration.quantity) == COUNT,
             estimator=declaration.estimator,
             subject=subject,
             baseline=baseline,

@@ -100,11 +100,16 @@ def _of_command(group: Group, cell: Cell) -> dict[str, object]:
     }
 
 
+def missing_baselines(group: Group, cell: Cell) -> list[str]:
+    """The full names of the configuration's baselines that have no runs."""
+    names = {name for entry in group.declared for name in entry.baselines_of(cell.name) if name}
+    return sorted(names - group.records.runs.keys())
+
+
 def _unmarked(group: Group, cell: Cell) -> list[str]:
     """The caveats that only the page's warnings give."""
     baseline = group.baseline_of(cell)
     wanted = {entry.quantity for entry in group.declared if entry.baselines_of(cell.name)}
-    baselines = {name for entry in group.declared for name in entry.baselines_of(cell.name) if name}
     is_compared = "speedup" in cell.estimates
     is_of_prl = is_compared and not (cell.is_command or baseline.is_command)
     is_strong = is_of_prl and group.scaling == "strong" and cell.workers > baseline.workers
@@ -113,7 +118,7 @@ def _unmarked(group: Group, cell: Cell) -> list[str]:
     held = cell.estimates.get("held_share")
     applies = {
         "no update": "steps_per_second" in wanted and cell.record.get("counts", {}).get("updates") == 0,
-        "no baseline": not baselines <= group.records.runs.keys(),
+        "no baseline": missing_baselines(group, cell),
         "parallel baseline": is_compared and baseline.workers > 1,
         "not weak scaling": is_weak and _environments_per_worker(cell) != _environments_per_worker(baseline),
         "not strong scaling": _checks_design(group) and is_strong and _is_resized(cell, baseline),

@@ -97,6 +97,15 @@ class StandardPage:
         return self.is_of_problem and self.study.records.plan.get("gpus") == [] and "GPU" not in labels
 
     @property
+    def missing_baselines(self) -> list[str]:
+        """The titles of the baselines that have no runs."""
+        titles = []
+        for group in self.groups:
+            for name in (name for cell in group.measured for name in caveats.missing_baselines(group, cell)):
+                titles.append(group.known[name].title if name in group.known else self._short(name))
+        return list(dict.fromkeys(titles))
+
+    @property
     def not_run(self) -> dict[tuple[Group, str], list[Cell]]:
         """The configurations without runs, by group and reason. A table of whole runs names its own."""
         cells = defaultdict(list)

@@ -62,6 +62,12 @@ class Race:
         return [self.group.known[name] for name in unbeaten_names(self.result)]
 
     @property
+    def only_rival(self) -> Cell | None:
+        """The configuration that the winner beat, if it had no other rival."""
+        beaten = list(self.result.beaten)
+        return self.group.known.get(beaten[0]) if len(beaten) == 1 else None
+
+    @property
     def quoted(self) -> Cell:
         """The configuration whose figure the answer gives: the one to use, or else the baseline's best rival."""
         chosen = [cell for cell in self.unbeaten[:1] if cell is not self.baseline]

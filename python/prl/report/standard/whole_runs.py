@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import shlex
 from dataclasses import dataclass
 from functools import cached_property
@@ -19,7 +20,7 @@ from prl.study.quantities import whole_run_seconds
 # Repeated speedups of whole runs differ by up to this share (docs/measuring.md).
 NOISE = 0.06
 # With four digits, the quotient of two times gives the speedup to its last digit.
-_DIGITS_OF_SECONDS = 4
+_DIGITS_OF_SECONDS = 3  # of the shortest run
 _COLUMNS = ("mode", "seconds", "speedup", "limit by Amdahl's law", "steps", "communication", "added options")
 
 
@@ -148,13 +149,18 @@ class Training:
         parts = [with_usual_spelling(shlex.join(words)), *(f"without --{name}" for name in theirs if name not in ours)]
         return ", ".join(filter(None, parts))
 
+    @property
+    def _decimals_of_seconds(self) -> int:
+        shortest = min(run.seconds for run in self.runs)
+        return max(1, _DIGITS_OF_SECONDS - 1 - math.floor(math.log10(shortest)))
+
     def _row(self, run: WholeRun) -> Row:
         estimates = run.cell.estimates
         transfer = estimates.get("transfer_share")
         options = self.added_options(run.cell)
         cells: list[tables.Cell] = [
             run.label,
-            numbers.number(estimates["run_seconds"], _DIGITS_OF_SECONDS, interval=False),
+            numbers.fixed(estimates["run_seconds"], self._decimals_of_seconds, interval=False),
             numbers.fixed(run.speedup, 2),
             numbers.fixed(run.limit, 2, interval=False),
             numbers.whole(estimates.get("run_steps"), interval=False),

@@ -34,6 +34,11 @@ class Page:
     folds: Sequence[Fold] = ()
     template: str = ""  # a further part of the page, in plots/templates/studies/
 
+    @property
+    def has_results(self) -> bool:
+        """Whether it shows a table or a figure of the study's own."""
+        return bool(self.shows or self.template or any(fold.shows for fold in self.folds))
+
 
 def page_of(data: Mapping[str, Any]) -> Page | None:
     """The [page] of a study's parsed file, or None if it has none."""

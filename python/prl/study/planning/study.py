@@ -267,7 +267,8 @@ def _study_of(name: str, source: str, data: Table) -> Study:
     check_size(cells, {})
     names = [cell.name for cell in cells]
     comparisons = load_comparisons(name, file.comparison, names)
-    standard = file.page is None if file.standard is None else file.standard
+    page = page_of(data)
+    standard = not (page and page.has_results) if file.standard is None else file.standard
     if standard:
         cell_keys.check_design(cells)
         comparisons += standard_comparisons(name, cells, comparisons)
@@ -298,7 +299,7 @@ def _study_of(name: str, source: str, data: Table) -> Study:
         parameters=file.parameters,
         question=file.question,
         left_out=left_out_of(data),
-        page=page_of(data),
+        page=page,
     )
 
 

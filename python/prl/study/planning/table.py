@@ -16,11 +16,12 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from prl.study.kinds import SUCCESS
 from prl.study.planning import schema
 from prl.study.planning.comparison import Declaration, declarations_of, match
 from prl.study.planning.placeholders import fill
 from prl.study.planning.study_file import check_names, listed
-from prl.study.quantities import QUANTITIES
+from prl.study.quantities import QUANTITIES, QUANTITY_KINDS
 
 Values = dict[str, Any]
 _OF_AN_ESTIMATE = ("quantity", "estimator", "arguments", "id")
@@ -113,6 +114,11 @@ def _declaration(study: str, table: Values, column: Values, subjects: list[str],
     """Declares the estimate of a column with a `quantity`. Its id names the table and the column."""
     entry = {key: column[key] for key in _OF_AN_ESTIMATE if key in column}
     if column.get("format") == "seeds":
+        if QUANTITY_KINDS.get(column["quantity"], SUCCESS) != SUCCESS:
+            raise ValueError(
+                f"the column '{column['heading']}' has the format seeds, which counts the seeds whose quantity is 1: "
+                f"give another format for {column['quantity']}, or a quantity such as holds_target"
+            )
         entry.setdefault("estimator", "share")
     arguments = dict(entry.get("arguments", {}))
     standard = QUANTITIES.get(column["quantity"])

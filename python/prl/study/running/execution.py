@@ -23,7 +23,7 @@ from prl.study.machine.build import Build
 from prl.study.machine.hosts import command_across
 from prl.study.running.freshness import RecordError, append_fields, check_provenance, is_fresh, read_measurement, remove_stale
 from prl.study.planning.runs import THEN, Run, Stage
-from prl.study.running.import_path import import_settings
+from prl.study.running.import_path import finding_prl, import_settings
 from prl.study.running.progress import Progress
 from prl.study.warning import warn
 from prl.study.running.scratch import Scratch
@@ -97,6 +97,7 @@ class Execution:
 
     def command(self, run: Run) -> list[str]:
         words = run.words(self.build.program, sys.executable)
+        words[1 : len(run.program)] = finding_prl(run.program)[1:]
         command = [*import_settings([*run.program, *run.arguments]), *words, *self._record_options(run)]
         return command_across(run.hosts, run.cell.ranks, command, self.build.program) if run.hosts else command
 
@@ -111,7 +112,7 @@ class Execution:
     def _arguments(self, run: Run) -> list[str]:
         """The words of the command that follow the program."""
         command = self.command(run)
-        return command[len(import_settings([*run.program, *run.arguments])) + len(run.program) :]
+        return command[len(import_settings([*run.program, *run.arguments])) + len(finding_prl(run.program)) :]
 
     @cached_property
     def _cores(self) -> CoreDistance:
