@@ -116,7 +116,7 @@ def _declaration(study: str, table: Values, column: Values, subjects: list[str],
     if column.get("format") == "seeds":
         if QUANTITY_KINDS.get(column["quantity"], SUCCESS) != SUCCESS:
             raise ValueError(
-                f"the column '{column['heading']}' has the format seeds, which counts the seeds whose quantity is 1: "
+                f"the column '{column['heading']}' has the format seeds, which needs a quantity that is 0 or 1: "
                 f"give another format for {column['quantity']}, or a quantity such as holds_target"
             )
         entry.setdefault("estimator", "share")
