@@ -93,5 +93,6 @@ prl_add_benchmark(micro/user_module prl_mpi_benchmark)
 # That program looks for its networks beside itself, so it holds no path of the checkout.
 configure_file(../examples/my_net.py my_net.py COPYONLY)
 
+add_subdirectory(gpu)
 add_subdirectory(limits)
 add_subdirectory(steady)

@@ -21,8 +21,6 @@ add_executable(core_distance programs/core_distance.cpp)
 target_link_libraries(core_distance PRIVATE fmt::fmt Threads::Threads)
 set_target_properties(core_distance PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
-add_subdirectory(gpu)
-
 # What `make reproduce` runs. It needs no test and only one benchmark.
 if(PRL_WITH_TORCH)
   add_custom_target(reproduce_programs)

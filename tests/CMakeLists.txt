@@ -133,13 +133,12 @@ target_compile_definitions(prl_records_folder INTERFACE PRL_GYMNASIUM_RECORDS="$
 prl_add_tests(core prl_envs prl_algorithms)
 prl_add_tests(envs prl_simulators $<TARGET_NAME_IF_EXISTS:prl_mujoco_headers> prl_tabular prl_records_folder)
 prl_add_tests(algorithms prl_envs prl_algorithms prl_tabular prl_parallel prl_cold_code)
-prl_add_tests(device prl_device prl_algorithms prl_cold_code)
+prl_add_tests(device prl_measured_kernels prl_algorithms prl_cold_code)
 target_link_libraries(device_tensor_learner_test PRIVATE prl_torch_library)
 prl_add_tests(parallel prl_parallel prl_envs prl_tabular prl_cold_code)
 prl_add_tests(runner prl_runner prl_cold_code)
 prl_add_tests(examples plain_ppo_modes prl_envs prl_algorithms prl_cold_code)
-prl_add_tests(experiments prl_gpu_rows)
-prl_add_tests(benchmarks prl_benchmark nlohmann_json::nlohmann_json)
+prl_add_tests(benchmarks prl_benchmark prl_gpu_rows nlohmann_json::nlohmann_json)
 
 add_subdirectory(stand_in)
 

@@ -1,12 +1,12 @@
-// Benchmarks of the GPU kernel launches that experiments/gpu/timed_rows.hpp lists:
+// Benchmarks of the GPU kernel launches that benchmarks/gpu/timed_rows.hpp lists:
 //
 //   gpu/ROW                on the device, timed by its events; not run where there is none
 //   gpu/ROW/kernels:host   the same kernels on the CPU, at a small size. This tests them and says nothing of a GPU.
 #include <exception>
 
+#include "benchmarks/gpu/timed_rows.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "device/platform/cuda_device.hpp"
-#include "experiments/gpu/timed_rows.hpp"
 
 namespace prl {
 namespace {

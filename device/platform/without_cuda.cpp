@@ -1,11 +1,8 @@
 // A build without kernels: every question about a device has the same answer.
 #include "device/learning/ppo_training_run.hpp"
-#include "device/learning/q_learning_run.hpp"
 #include "device/learning/table_training_run.hpp"
 #include "device/platform/cuda_device.hpp"
-#include "device/platform/transfer_run.hpp"
 #include "device/rollouts/policy_rollout_run.hpp"
-#include "device/stepping/random_step_run.hpp"
 
 namespace prl {
 namespace {
@@ -19,10 +16,6 @@ std::string_view cuda_toolkit_version() { return ""; }
 
 CudaDeviceAnswer find_cuda_device() { return {std::nullopt, kNoKernels}; }
 
-std::unique_ptr<RandomStepRun> random_steps_on_device(std::string_view, std::uint64_t, int) {
-  throw DeviceError(kNoKernels);
-}
-
 std::unique_ptr<PolicyRolloutRun> policy_rollouts_on_device(const PolicyRolloutSetting&, const NetworkLayout&) {
   throw DeviceError(kNoKernels);
 }
@@ -31,15 +24,9 @@ std::unique_ptr<PpoTrainingRun> ppo_training_on_device(const PpoTrainingSetting&
   throw DeviceError(kNoKernels);
 }
 
-std::unique_ptr<QLearningRun> q_learning_on_device(const FlatTable&, const QLearningSetting&) {
-  throw DeviceError(kNoKernels);
-}
-
 std::unique_ptr<TableTrainingRun> table_training_on_device(const TransitionTable&, const TableTrainingSetting&,
                                                            std::span<const TabularTransition>) {
   throw DeviceError(kNoKernels);
 }
-
-std::unique_ptr<TransferRun> transfers_on_device(std::size_t, HostMemory) { throw DeviceError(kNoKernels); }
 
 }  // namespace prl

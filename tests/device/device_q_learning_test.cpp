@@ -1,5 +1,5 @@
 // The bodies of the Q-learning kernels, run on the host, against value iteration.
-#include "device/learning/q_learning_run.hpp"
+#include "benchmarks/gpu/kernels/q_learning_run.hpp"
 
 #include <algorithm>
 #include <cmath>

@@ -1,5 +1,5 @@
 // The body of the random-step kernel, run on the host, against VectorEnv.
-#include "device/stepping/random_steps.hpp"
+#include "benchmarks/gpu/kernels/random_steps.hpp"
 
 #include <algorithm>
 #include <array>
@@ -34,7 +34,7 @@ using prl::ThreadIndex;
 constexpr std::uint64_t kSeed = 0x123456789ABCDEFu;
 constexpr std::uint32_t kFirst = 1000;
 
-// The documented rule of device/stepping/random_policy.hpp, word by word.
+// The documented rule of benchmarks/gpu/kernels/random_policy.hpp, word by word.
 template <typename E>
 float documented_action(std::uint32_t environment, std::uint64_t step) {
   Rng rng(kSeed, RandomPurpose::kAction, environment, step / 4);

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "benchmarks/gpu/kernels/rollout_replay.hpp"
 #include "core/numerics/larger.hpp"
 #include "device/networks/wide_forward.hpp"
 #include "device/networks/wide_weights.hpp"
@@ -16,7 +17,6 @@
 #include "device/rollouts/policy_rollout_run.hpp"
 #include "device/rollouts/rollout_memory.hpp"
 #include "device/rollouts/rollout_network.hpp"
-#include "device/rollouts/rollout_replay.hpp"
 #include "envs/acrobot.hpp"
 #include "envs/cartpole.hpp"
 #include "envs/mountain_car.hpp"

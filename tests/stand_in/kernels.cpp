@@ -1,16 +1,17 @@
-// The stand-in for the .cu files of device/. It reports the stand-in driver's first GPU and runs the kernels' host forms.
+// The stand-in for the .cu files of device/ and benchmarks/gpu/kernels/. It reports the stand-in driver's first GPU and
+// runs the kernels' host forms.
 #include <utility>
 
+#include "benchmarks/gpu/kernels/q_learning_run.hpp"
+#include "benchmarks/gpu/kernels/random_step_run.hpp"
+#include "benchmarks/gpu/kernels/transfer_run.hpp"
 #include "device/learning/ppo_training_run.hpp"
-#include "device/learning/q_learning_run.hpp"
 #include "device/learning/table_training_run.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/platform/cuda_driver.hpp"
 #include "device/platform/device_memory.hpp"
-#include "device/platform/transfer_run.hpp"
 #include "device/rollouts/policy_rollout_run.hpp"
 #include "device/rollouts/rollout_memory.hpp"
-#include "device/stepping/random_step_run.hpp"
 #include "tests/stand_in/driver.hpp"
 
 namespace prl {
