@@ -26,6 +26,7 @@ if(SKBUILD)
   # Every convergence table begins with the result of these seeds.
   install(DIRECTORY results/reference/ppo_seeds/records DESTINATION lib/results/reference/ppo_seeds)
   install(FILES requirements.txt requirements-ray.txt DESTINATION lib)
+  install(FILES benchmarks/loops/codecs.hpp DESTINATION lib/benchmarks/loops)
   install(FILES benchmarks/micro/codecs.cpp DESTINATION lib/benchmarks/micro)
   install(FILES benchmarks/micro/support/harness.cpp benchmarks/micro/support/harness.hpp
     DESTINATION lib/benchmarks/micro/support)

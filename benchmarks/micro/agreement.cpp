@@ -10,26 +10,18 @@
 // all-gather in their place, and its MPI_Allreduce, the bound that it sets. In each iteration every member reads
 // the last result and writes a new gradient. Computing one is ppo_update's subject. A row fails if a result was wrong.
 #include <algorithm>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
-#include "benchmarks/micro/support/checked_learner.hpp"
+#include "benchmarks/loops/gradient_updates.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
-#include "core/numerics/aligned_buffer.hpp"
-#include "parallel/agree/all_reduce/mpi_gradient_board.hpp"
 #include "parallel/agree/all_reduce/mpi_library_collective.hpp"
-#include "parallel/agree/all_reduce/shared_gradients.hpp"
-#include "parallel/agree/all_reduce/transport_gradients.hpp"
-#include "parallel/agree/thread_update.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
-#include "parallel/transport/mpi/mpi_transport.hpp"
 #include "parallel/transport/process_group.hpp"
 
 namespace prl {
@@ -51,14 +43,6 @@ void count_updates(benchmark::State& state, int members = kMembers) {
 void check_sums(benchmark::State& state, CheckedLearner& learner, int members = kMembers) {
   const long updates = learner.updates_due() + state.iterations();
   if (!learner.saw_every_sum(updates, members)) state.SkipWithError("a member has read a wrong sum of the gradients");
-}
-
-template <typename Agreement>
-void make_updates(IterationCount count, CheckedLearner& learner, Agreement& agreement) {
-  for (IterationCount i = 0; i < count; ++i) {
-    learner.compute_gradient(0, 0);
-    agreement.update(learner);
-  }
 }
 
 // In shared memory the cores divide the vectors: all gradients are read and their sum is written; Adam's step has the
@@ -86,35 +70,15 @@ void require_all_reduce(benchmark::State& state, std::size_t floats, int members
   require(state, {.crossing_bytes = 2.0 * vector_bytes * (members - 1) / cores, .hand_overs = 2.0, .cores = cores});
 }
 
-// Parameters and gradients of one learner outside of shared memory.
-struct OwnStorage {
-  OwnStorage(int shards, std::size_t floats) : parameters(floats) {
-    for (int shard = 0; shard < shards; ++shard) gradients.emplace_back(floats);
-  }
-  LearnerStorage spans() {
-    LearnerStorage storage{parameters.span(), {}};
-    for (AlignedBuffer<float>& gradient : gradients) storage.gradients.push_back(gradient.span());
-    return storage;
-  }
-  AlignedBuffer<float> parameters;
-  std::vector<AlignedBuffer<float>> gradients;
-};
-
 void with_threads(benchmark::State& state, Application application, std::size_t floats) {
   // As many updates a round as PPO's, because the threads are woken once a round. The CNN's take longer, so fewer do.
   const int updates = floats > kParameters ? 10 : 320;
-  OwnStorage storage(kMembers, floats);
-  CheckedLearner learner(storage.spans(), application, updates, 0);
-  ThreadUpdate threads(learner, kMembers, kMembers);
-  threads.run();  // Each row first touches its memory untimed, which takes as long as several updates.
-  while (state.KeepRunningBatch(updates)) threads.run();
-  check_sums(state, learner);
+  ThreadUpdateLoop loop(kMembers, application, floats, updates);
+  loop.once();  // Each row first touches its memory untimed, which takes as long as several updates.
+  while (state.KeepRunningBatch(updates)) loop.once();
+  check_sums(state, loop.learner);
   count_updates(state);
   require_sum(state, application, floats);
-}
-
-LearnerStorage storage_of(GradientBoard& board, int member) {
-  return {board.parameters(), {board.gradient(member, 0)}};
 }
 
 void with_processes(benchmark::State& state, Application application, std::size_t floats) {
@@ -122,42 +86,33 @@ void with_processes(benchmark::State& state, Application application, std::size_
   ProcessGroup processes(
       kMembers,
       [&](int member) {
-        CheckedLearner learner(storage_of(board, member), application, 1, member);
-        SharedGradients agreement(board, member);
-        make_updates(state.max_iterations + 1, learner, agreement);
+        MemberUpdateLoop<SharedGradients> loop(storage_on(board, member), application, member, board, member);
+        for (IterationCount i = 0; i < state.max_iterations + 1; ++i) loop.once();
       },
       [] {});
-  CheckedLearner learner(storage_of(board, 0), application, 1, 0);
-  SharedGradients agreement(board, 0, [&processes] { processes.check_alive(); });
-  make_updates(1, learner, agreement);
-  while (state.KeepRunning()) make_updates(1, learner, agreement);
-  check_sums(state, learner);
+  const auto check_alive = [&processes] { processes.check_alive(); };
+  MemberUpdateLoop<SharedGradients> loop(storage_on(board, 0), application, 0, board, 0, check_alive);
+  loop.once();
+  while (state.KeepRunning()) loop.once();
+  check_sums(state, loop.learner);
   count_updates(state);
   require_sum(state, application, floats);
 }
 
 template <typename Agreement>
-void time_ranks(benchmark::State& state, CheckedLearner& learner, Agreement& agreement, IterationCount batch,
+void time_ranks(benchmark::State& state, MemberUpdateLoop<Agreement>& loop, IterationCount batch,
                 const MpiSession& session) {
-  make_updates(1, learner, agreement);
-  measure_ranks(state, session, batch, [&](IterationCount count) { make_updates(count, learner, agreement); });
-  check_sums(state, learner, session.size());
+  loop.once();
+  measure_loop_of_ranks(state, session, batch, loop);
+  check_sums(state, loop.learner, session.size());
   count_updates(state, session.size());
 }
 
 void with_ranks_on_a_board(benchmark::State& state, Application application, std::size_t floats, IterationCount batch,
                            MpiSession& session) {
-  GradientBoard board = make_board_of_ranks(session, floats);
-  CheckedLearner learner(storage_of(board, session.rank()), application, 1, session.rank());
-  SharedGradients agreement(board, session.rank(), waiter_on_board(session));
-  time_ranks(state, learner, agreement, batch, session);
+  RankBoardLoop loop(session, application, floats);
+  time_ranks(state, loop.member, batch, session);
   require_sum(state, application, floats, session.size());
-}
-
-using CollectiveFactory = std::function<std::unique_ptr<GradientCollective>(MpiTransport&, std::size_t floats)>;
-
-CollectiveFactory by_messages(AllReduce kind) {
-  return [kind](MpiTransport& transport, std::size_t floats) { return make_collective(kind, transport, floats); };
 }
 
 std::unique_ptr<GradientCollective> by_the_library(MpiTransport& transport, std::size_t floats) {
@@ -166,11 +121,8 @@ std::unique_ptr<GradientCollective> by_the_library(MpiTransport& transport, std:
 
 void with_ranks(benchmark::State& state, Application application, std::size_t floats,
                 const CollectiveFactory& collective, IterationCount batch, MpiSession& session) {
-  OwnStorage storage(1, floats);
-  CheckedLearner learner(storage.spans(), application, 1, session.rank());
-  MpiTransport transport(session);
-  TransportGradients agreement(transport, floats, 1, collective(transport, floats));
-  time_ranks(state, learner, agreement, batch, session);
+  RankUpdateLoop loop(session, application, floats, collective);
+  time_ranks(state, loop.member, batch, session);
   require_all_reduce(state, floats, session.size());
 }
 
@@ -186,9 +138,9 @@ struct LibraryAllReduce {
 
 void with_mpi_library(benchmark::State& state, std::size_t floats, IterationCount batch, const MpiSession& session) {
   OwnStorage storage(1, floats);
-  CheckedLearner learner(storage.spans(), Application::kCopy, 1, session.rank());
   const LibraryAllReduce library{session.communicator()};
-  time_ranks(state, learner, library, batch, session);
+  MemberUpdateLoop<LibraryAllReduce> loop(storage.spans(), Application::kCopy, session.rank(), library);
+  time_ranks(state, loop, batch, session);
   require_all_reduce(state, floats, session.size());
 }
 

@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "benchmarks/limits/neighbours.hpp"
+#include "benchmarks/loops/random_steps.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "core/actor.hpp"
 #include "core/stepping/vector_env.hpp"
@@ -36,19 +37,7 @@
 namespace prl {
 namespace {
 
-constexpr std::uint64_t kSeed = 1;
-constexpr int kActionSets = 16;
-
-template <Environment E>
-AlignedBuffer<float> random_actions(int environments) {
-  static_assert(E::kActionSize == 1);
-  AlignedBuffer<float> actions(static_cast<std::size_t>(environments) * kActionSets);
-  Rng rng(kSeed, RandomPurpose::kAction, 0, 0);
-  for (float& action : actions.span()) {
-    action = E::kDiscrete ? static_cast<float>(rng.below(E::kActionCount)) : rng.uniform(-2.0F, 2.0F);
-  }
-  return actions;
-}
+constexpr std::size_t kActionSets = 16;
 
 template <Environment E>
 bool steps_like_scalar_code(VectorEnv<E>& batch, const float* actions, float* observations) {
@@ -71,21 +60,19 @@ bool steps_like_scalar_code(VectorEnv<E>& batch, const float* actions, float* ob
 
 template <Environment E, bool kObserved>
 void step_environments(benchmark::State& state, int environments) {
-  VectorEnv<E> batch(kSeed, 0, environments);
-  const AlignedBuffer<float> actions = random_actions<E>(environments);
+  RandomStepLoop<E, kActionSets> loop(0, environments);
+  VectorEnv<E>& batch = loop.environments();
   AlignedBuffer<float> observations(static_cast<std::size_t>(environments) * E::kObservationSize);
-  std::size_t set = 0;
   for (auto _ : state) {
-    batch.step(actions.data() + set * static_cast<std::size_t>(environments));
+    loop.once();
     if constexpr (kObserved) {
       batch.observe(observations.data());
       benchmark::DoNotOptimize(observations.data());
     }
     benchmark::DoNotOptimize(batch.rewards());
     benchmark::ClobberMemory();
-    set = (set + 1) % kActionSets;
   }
-  if (!steps_like_scalar_code(batch, actions.data(), observations.data())) {
+  if (!steps_like_scalar_code(batch, loop.next_actions(), observations.data())) {
     state.SkipWithError("a step differs from the environment's scalar code");
   }
   set_rate(state, "steps/s", static_cast<double>(state.iterations()) * environments);
@@ -95,21 +82,17 @@ void step_environments(benchmark::State& state, int environments) {
 template <Environment E>
 class alignas(kCacheLineBytes) RandomActor final : public Actor {
  public:
-  RandomActor(int first, int count)
-      : environments_(kSeed, static_cast<std::uint32_t>(first), count), actions_(random_actions<E>(count)) {}
+  RandomActor(int first, int count) : loop_(first, count) {}
 
   bool collect(const float* /*parameters*/, const SegmentView& out, const std::atomic<bool>& /*stop*/) override {
-    for (int t = 0; t < out.layout().steps; ++t) {
-      environments_.step(actions_.data() + static_cast<std::size_t>(t % kActionSets * environments_.count()));
-    }
+    for (int t = 0; t < out.layout().steps; ++t) loop_.once();
     return true;
   }
   void charge_step_cost(bool /*charge*/) override {}
-  void start_anew(std::uint64_t step) override { environments_.restart(step); }
+  void start_anew(std::uint64_t step) override { loop_.environments().restart(step); }
 
  private:
-  VectorEnv<E> environments_;
-  AlignedBuffer<float> actions_;
+  RandomStepLoop<E, kActionSets> loop_;
 };
 
 constexpr int kSegmentSteps = 32;

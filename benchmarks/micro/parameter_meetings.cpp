@@ -9,83 +9,49 @@
 // others meet as well. `bytes` are those that member 0, who also serves, sends for it. The asynchronous server is
 // parameter_server's subject.
 #include <atomic>
-#include <deque>
-#include <functional>
 #include <latch>
-#include <memory>
 #include <optional>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "benchmarks/loops/meetings.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
-#include "core/numerics/aligned_buffer.hpp"
-#include "parallel/agree/gossip/pair_averaging.hpp"
-#include "parallel/agree/gossip/parameter_gossip.hpp"
-#include "parallel/agree/server/server_average.hpp"
-#include "parallel/transport/mpi/mpi_transport.hpp"
-#include "parallel/transport/shared_memory_transport.hpp"
 
 namespace prl {
 namespace {
 
 constexpr std::size_t kParameters = 135000;
 constexpr int kPieces = 17;  // of a copy that pairs average: as many as the runner makes
-constexpr std::uint64_t kSeed = 1;
 constexpr benchmark::IterationCount kBatch = 32;
 
-using Agreement = std::unique_ptr<ParameterAgreement<float>>;
-using AgreementFactory = std::function<Agreement(Transport&, std::span<const float> initial)>;
-
-Agreement at_a_server(Transport& transport, std::span<const float> initial) {
-  return std::make_unique<ServerAverage<float>>(transport, initial);
-}
-
-AgreementFactory over(GossipTopology graph) {
-  return [graph](Transport& transport, std::span<const float> initial) {
-    return make_gossip<float>(transport, graph, kSeed, initial.size());
-  };
-}
-
-AlignedBuffer<float> parameters_of(int member) {
-  AlignedBuffer<float> parameters(kParameters);
-  for (std::size_t i = 0; i < kParameters; ++i) {
-    parameters[i] = 1e-3F * static_cast<float>((i + static_cast<std::size_t>(member)) % 17);
-  }
-  return parameters;
-}
-
 // Members take as much as they send; in rounds nobody goes on before another's parameters are there.
-void count_meetings(benchmark::State& state, int members, ParameterAgreement<float>& agreement, bool in_rounds) {
+void count_meetings(benchmark::State& state, int members, MeetingLoop& loop, bool in_rounds) {
   set_rate(state, "meetings/s", static_cast<double>(state.iterations()));
-  const auto sent = static_cast<double>(agreement.ledger().of(Purpose::kWeights).bytes);
-  const double bytes = sent / static_cast<double>(state.iterations());
+  const double bytes = loop.sent_bytes() / static_cast<double>(state.iterations());
   state.counters["bytes"] = bytes;
   label_oversubscribed(state, members);
   require(state, {.crossing_bytes = bytes, .hand_overs = in_rounds ? 1.0 : 0.0, .cores = cores_at_work(members)});
 }
 
-using MemberFactory = std::function<Agreement(int member, std::span<const float> initial)>;
-
 // Every member is a thread, member 0 the one that is timed. Google Benchmark's own threads would share the iterations:
 // of a meeting of four it would show a quarter of the time.
-void meet_in_threads(benchmark::State& state, int members, bool in_rounds, const MemberFactory& make) {
+void meet_in_threads(benchmark::State& state, int members, bool in_rounds, const MeetingGroup& group) {
   std::latch ready(members);
   std::atomic<bool> ended{false};
   const auto take_part = [&](int member) {
-    AlignedBuffer<float> own = parameters_of(member);
-    const Agreement agreement = make(member, own.span());
+    MeetingLoop loop(group, member, kParameters);
     ready.arrive_and_wait();
     if (member == 0) {
-      while (state.KeepRunning()) agreement->meet(own.span());
+      while (state.KeepRunning()) loop.once();
       ended.store(true);
-      count_meetings(state, members, *agreement, in_rounds);
+      count_meetings(state, members, loop, in_rounds);
     } else if (in_rounds) {
-      for (benchmark::IterationCount i = 0; i < state.max_iterations; ++i) agreement->meet(own.span());
+      for (benchmark::IterationCount i = 0; i < state.max_iterations; ++i) loop.once();
     } else {
-      while (!ended.load()) agreement->meet(own.span());
+      while (!ended.load()) loop.once();
     }
   };
   std::vector<std::jthread> others;
@@ -93,41 +59,25 @@ void meet_in_threads(benchmark::State& state, int members, bool in_rounds, const
   take_part(0);
 }
 
-void meet_in_rounds(benchmark::State& state, int members, const AgreementFactory& make) {
-  SharedMailboxes mailboxes(members);
-  std::deque<SharedMemoryTransport> transports;
-  for (int member = 0; member < members; ++member) transports.emplace_back(mailboxes, member);
-  meet_in_threads(state, members, true, [&](int member, std::span<const float> initial) {
-    return make(transports[static_cast<std::size_t>(member)], initial);
-  });
-}
-
 void meet_in_pairs(benchmark::State& state, int members) {
-  SharedRegion region("copies", GossipBoard<float>::bytes(members, kParameters, kPieces));
-  GossipBoard<float> copies(region, members, kParameters, kPieces);
-  meet_in_threads(state, members, false, [&](int member, std::span<const float> initial) {
-    return std::make_unique<PairAveraging<float>>(copies, GossipTopology::kRandomPairs, member, initial, kSeed,
-                                                  waiter_for(members));
-  });
+  meet_in_threads(state, members, false, group_of_pairs(members, kParameters, kPieces));
 }
 
-void meet_as_rank(benchmark::State& state, MpiSession& session, const AgreementFactory& make) {
-  AlignedBuffer<float> own = parameters_of(session.rank());
-  MpiTransport transport(session);
-  const Agreement agreement = make(transport, own.span());
-  measure_ranks(state, session, kBatch, [&](benchmark::IterationCount meetings) {
-    for (benchmark::IterationCount i = 0; i < meetings; ++i) agreement->meet(own.span());
-  });
-  count_meetings(state, session.size(), *agreement, true);
+void meet_as_rank(benchmark::State& state, MpiSession& session, const MeetingMethod& method) {
+  MeetingLoop loop(group_of_ranks(session, method), session.rank(), kParameters);
+  measure_loop_of_ranks(state, session, kBatch, loop);
+  count_meetings(state, session.size(), loop, true);
 }
 
-void register_meeting(const std::string& kind, int members, const AgreementFactory& make,
+void register_meeting(const std::string& kind, int members, const MeetingMethod& method,
                       std::optional<MpiSession>& session) {
   const std::string name = "meeting/" + kind;
   const std::string count = "/members:" + std::to_string(members);
-  register_local(name + "/threads" + count, [=](benchmark::State& state) { meet_in_rounds(state, members, make); });
+  register_local(name + "/threads" + count, [=](benchmark::State& state) {
+    meet_in_threads(state, members, true, group_of_threads(members, method));
+  });
   register_mpi(name + "/mpi" + count, members, 20 * kBatch,
-               [=, &session](benchmark::State& state) { meet_as_rank(state, *session, make); });
+               [=, &session](benchmark::State& state) { meet_as_rank(state, *session, method); });
 }
 
 }  // namespace
@@ -137,9 +87,9 @@ int main(int argc, char** argv) {
   std::optional<prl::MpiSession> session;
   if (prl::launched_by_mpi()) session.emplace();
   for (const int members : {2, 4}) prl::register_meeting("server", members, prl::at_a_server, session);
-  prl::register_meeting("ring", 2, prl::over(prl::GossipTopology::kRing), session);
+  prl::register_meeting("ring", 2, prl::gossip_over(prl::GossipTopology::kRing), session);
   for (const prl::GossipTopology graph : prl::kGossipTopologies) {
-    prl::register_meeting(std::string(name_of(graph)), 4, prl::over(graph), session);
+    prl::register_meeting(std::string(name_of(graph)), 4, prl::gossip_over(graph), session);
   }
   for (const int members : {2, 4}) {
     prl::register_local("meeting/pairs/threads/members:" + std::to_string(members),

@@ -19,13 +19,12 @@
 #include <array>
 #include <optional>
 
+#include "benchmarks/loops/meetings.hpp"
+#include "benchmarks/loops/messages.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
 #include "core/numerics/aligned_buffer.hpp"
-#include "parallel/agree/server/merging_server.hpp"
-#include "parallel/agree/server/mpi_parameter_server.hpp"
-#include "parallel/agree/server/mpi_server_member.hpp"
 #include "parallel/transport/mpi/mpi_transport.hpp"
 #include "parallel/transport/shared_barrier.hpp"
 #include "parallel/transport/shared_memory_transport.hpp"
@@ -55,25 +54,19 @@ void count_merges(benchmark::State& state) {
   label_oversubscribed(state, state.threads());
 }
 
-void fill(AlignedBuffer<float>& values, int thread) {
-  for (std::size_t i = 0; i < values.size(); ++i) values[i] = 1e-3F * static_cast<float>((i + thread) % 17);
-}
-
 void merge(benchmark::State& state) {
-  static SharedRegion region("the server", ServedParameters<float>::bytes(kParameters, kPieces));
-  static ServedParameters<float> board(region, kParameters, kPieces);
-  AlignedBuffer<float> own(kParameters);
-  fill(own, state.thread_index());
-  MergingMember<float> server(board, {0.5, true}, waiter_for(state.threads()));
-  while (state.KeepRunning()) server.meet(own.span());
+  // By the number of threads, which must all find the same server.
+  static const std::array<MeetingGroup, kMostThreads> groups = {group_of_mergers(1, kParameters, kPieces),
+                                                                group_of_mergers(2, kParameters, kPieces)};
+  MeetingLoop loop(groups.at(state.threads() - 1), state.thread_index(), kParameters);
+  while (state.KeepRunning()) loop.once();
   count_merges(state);
   require_both_vectors(state);
 }
 
 void copy(benchmark::State& state) {
-  AlignedBuffer<float> own(kParameters);
+  AlignedBuffer<float> own = sample_parameters(kParameters, state.thread_index());
   AlignedBuffer<float> there(kParameters);
-  fill(own, state.thread_index());
   while (state.KeepRunning()) {
     std::copy_n(own.data(), own.size(), there.data());
     benchmark::ClobberMemory();
@@ -89,8 +82,7 @@ void handed_copy(benchmark::State& state) {
   static std::array<AlignedBuffer<float>, 2> places = {AlignedBuffer<float>(kParameters),
                                                        AlignedBuffer<float>(kParameters)};
   static SharedBarrier swapped(kMostThreads);
-  AlignedBuffer<float> own(kParameters);
-  fill(own, state.thread_index());
+  AlignedBuffer<float> own = sample_parameters(kParameters, state.thread_index());
   std::size_t place = static_cast<std::size_t>(state.thread_index());
   const Waiter waiter = waiter_for(kMostThreads);
   while (state.KeepRunning()) {
@@ -108,15 +100,9 @@ void handed_copy(benchmark::State& state) {
 
 void exchange(benchmark::State& state) {
   static SharedMailboxes mailboxes(kMostThreads);
-  AlignedBuffer<float> own(kParameters);
-  AlignedBuffer<float> received(kParameters);
-  fill(own, state.thread_index());
   SharedMemoryTransport transport(mailboxes, state.thread_index());
-  const int other = 1 - state.thread_index();
-  while (state.KeepRunning()) {
-    transport.exchange(other, std::as_bytes(own.span()), other, std::as_writable_bytes(received.span()),
-                       Purpose::kWeights);
-  }
+  ExchangeLoop loop(transport, kParameters);
+  while (state.KeepRunning()) loop.once();
   count_merges(state);
   require(state, {.read_bytes = kVectorBytes, .written_bytes = kVectorBytes, .span_bytes = 2.0 * kVectorBytes});
 }
@@ -124,40 +110,29 @@ void exchange(benchmark::State& state) {
 constexpr benchmark::IterationCount kBatch = 200;
 
 void merge_by_ranks(benchmark::State& state, const MpiSession& session) {
-  const MpiServerRanks ranks{1, 1, kParameters};
-  AlignedBuffer<float> own(kParameters);
-  fill(own, session.rank());
-  std::optional<MpiServerMember<float>> member;
-  std::optional<MpiParameterServer<float>> server;
-  if (session.rank() == 0) {
-    member.emplace(session, ranks, true);
-  } else {
-    server.emplace(session, ranks, own.span(), 0.5);
-  }
-  measure_ranks(state, session, kBatch, [&](benchmark::IterationCount merges) {
-    for (benchmark::IterationCount i = 0; i < merges; ++i) {
-      if (member) member->meet(own.span());
-      if (server) session.waiting().until([&] { return server->poll(); });
-    }
-  });
+  RankMergeLoop loop(session, kParameters);
+  measure_loop_of_ranks(state, session, kBatch, loop);
   count_merges(state);
   require_messages(state, 1.0, 2.0);
 }
 
-void messages_of_ranks(benchmark::State& state, MpiSession& session, bool crossing) {
-  AlignedBuffer<float> own(kParameters);
-  AlignedBuffer<float> received(kParameters);
-  fill(own, session.rank());
+void exchange_of_ranks(benchmark::State& state, MpiSession& session) {
+  MpiTransport transport(session);
+  ExchangeLoop loop(transport, kParameters);
+  measure_loop_of_ranks(state, session, kBatch, loop);
+  count_merges(state);
+  require_messages(state, 1.0, 1.0);
+}
+
+void messages_of_ranks(benchmark::State& state, MpiSession& session) {
+  AlignedBuffer<float> own = sample_parameters(kParameters, session.rank());
   MpiTransport transport(session);
   const int other = 1 - session.rank();
   const auto send = [&] { transport.send(other, std::as_bytes(own.span()), Purpose::kWeights); };
   const auto receive = [&] { transport.receive(other, std::as_writable_bytes(own.span()), Purpose::kWeights); };
   measure_ranks(state, session, kBatch, [&](benchmark::IterationCount times) {
     for (benchmark::IterationCount i = 0; i < times; ++i) {
-      if (crossing) {
-        transport.exchange(other, std::as_bytes(own.span()), other, std::as_writable_bytes(received.span()),
-                           Purpose::kWeights);
-      } else if (session.rank() == 0) {
+      if (session.rank() == 0) {
         send();
         receive();
       } else {
@@ -167,7 +142,7 @@ void messages_of_ranks(benchmark::State& state, MpiSession& session, bool crossi
     }
   });
   count_merges(state);
-  crossing ? require_messages(state, 1.0, 1.0) : require_messages(state, 2.0, 2.0);
+  require_messages(state, 2.0, 2.0);
 }
 
 void register_threads() {
@@ -186,8 +161,8 @@ void register_threads() {
 void register_ranks(std::optional<MpiSession>& session) {
   const auto add = [](const char* name, const BenchmarkFunction& body) { register_mpi(name, 2, 10 * kBatch, body); };
   add("server/merge/mpi/ranks:2", [&](benchmark::State& state) { merge_by_ranks(state, *session); });
-  add("server/messages/mpi/ranks:2", [&](benchmark::State& state) { messages_of_ranks(state, *session, false); });
-  add("server/exchange/mpi/ranks:2", [&](benchmark::State& state) { messages_of_ranks(state, *session, true); });
+  add("server/messages/mpi/ranks:2", [&](benchmark::State& state) { messages_of_ranks(state, *session); });
+  add("server/exchange/mpi/ranks:2", [&](benchmark::State& state) { exchange_of_ranks(state, *session); });
 }
 
 }  // namespace

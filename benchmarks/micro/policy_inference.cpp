@@ -6,55 +6,31 @@
 #include <cmath>
 #include <string>
 
+#include "benchmarks/loops/inference.hpp"
 #include "benchmarks/micro/support/harness.hpp"
-#include "benchmarks/micro/support/preset_network.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
 #include "benchmarks/micro/support/torch_policy.hpp"
-#include "core/numerics/random.hpp"
-#include "core/policies/policy_kernel.hpp"
 
 namespace prl {
 namespace {
 
-constexpr std::uint64_t kSeed = 1;
-
-// A batch of observations of the size of Pendulum's, and room for what the network makes of it.
-struct Batch {
-  Batch(const NetworkSpec& spec, int row_count)
-      : rows(row_count),
-        observations(static_cast<std::size_t>(row_count) * static_cast<std::size_t>(spec.observation_size)),
-        heads(static_cast<std::size_t>(row_count) * static_cast<std::size_t>(spec.head_size)),
-        values(static_cast<std::size_t>(row_count)) {
-    Rng rng(kSeed, RandomPurpose::kReset, 0, 0);
-    for (float& x : observations.span()) x = rng.uniform(-1.0F, 1.0F);
-  }
-
-  int rows;
-  AlignedBuffer<float> observations;
-  AlignedBuffer<float> heads;
-  AlignedBuffer<float> values;
-};
-
 template <typename Forward>
-void measure(benchmark::State& state, const NetworkLayout& layout, Batch& batch, const Forward& forward) {
+void measure(benchmark::State& state, InferenceLoop& batch, const Forward& forward) {
   for (auto _ : state) {
-    forward(batch);
+    forward();
     benchmark::DoNotOptimize(batch.values.data());
     benchmark::ClobberMemory();
   }
   set_rate(state, "rows/s", static_cast<double>(state.iterations()) * batch.rows);
+  const NetworkLayout& layout = batch.network.layout;
   const double parameter_bytes = sizeof(float) * static_cast<double>(layout.parameter_count);
   require(state,
           {.flops = batch.rows * forward_flops(layout), .read_bytes = parameter_bytes, .span_bytes = parameter_bytes});
 }
 
 void kernel_forward(benchmark::State& state, const std::string& preset, int rows) {
-  const PresetNetwork network = make_preset_network(preset, "Pendulum-v1", kSeed);
-  PolicyKernel kernel(network.layout, rows);
-  Batch batch(network.layout.spec, rows);
-  measure(state, network.layout, batch, [&](Batch& b) {
-    kernel.forward(network.parameters.data(), b.observations.data(), b.rows, b.heads.data(), b.values.data());
-  });
+  InferenceLoop batch(preset, rows);
+  measure(state, batch, [&] { batch.once(); });
 }
 
 bool nearly_equal(const AlignedBuffer<float>& a, const AlignedBuffer<float>& b) {
@@ -62,21 +38,20 @@ bool nearly_equal(const AlignedBuffer<float>& a, const AlignedBuffer<float>& b) 
 }
 
 void torch_forward(benchmark::State& state, const std::string& preset, int rows) {
-  const PresetNetwork network = make_preset_network(preset, "Pendulum-v1", kSeed);
-  TorchPolicy policy(network.layout, network.parameters.data());
-  Batch batch(network.layout.spec, rows);
+  InferenceLoop batch(preset, rows);
+  TorchPolicy policy(batch.network.layout, batch.network.parameters.data());
+  const auto forward = [&] {
+    policy.forward(batch.observations.data(), rows, batch.heads.data(), batch.values.data());
+  };
   // Two rates of different functions would be no comparison.
-  Batch expected(network.layout.spec, rows);
-  PolicyKernel kernel(network.layout, rows);
-  kernel.forward(network.parameters.data(), expected.observations.data(), rows, expected.heads.data(),
-                 expected.values.data());
-  policy.forward(batch.observations.data(), rows, batch.heads.data(), batch.values.data());
+  InferenceLoop expected(preset, rows);
+  expected.once();
+  forward();
   if (!nearly_equal(batch.values, expected.values) || !nearly_equal(batch.heads, expected.heads)) {
     state.SkipWithError("the LibTorch modules compute another function than the kernel");
     return;
   }
-  measure(state, network.layout, batch,
-          [&](Batch& b) { policy.forward(b.observations.data(), b.rows, b.heads.data(), b.values.data()); });
+  measure(state, batch, forward);
 }
 
 void register_preset(const std::string& preset) {

@@ -5,12 +5,10 @@
 //
 // One thread, one shard, 16 environments, the preset's steps or episodes a round. The time is that of the whole phase,
 // targets and the optimiser's step included; samples/s counts the steps that were learned from.
-#include <algorithm>
-#include <memory>
 #include <string>
 #include <variant>
 
-#include "benchmarks/micro/support/collected_round.hpp"
+#include "benchmarks/loops/learned_round.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
 #include "core/rollouts/episode_returns.hpp"
@@ -30,24 +28,14 @@ void choose_backpropagation(RuleSetting& setting, std::size_t choice) {
 void update(benchmark::State& state, const std::string& rule, const std::string& preset, Backpropagation how) {
   PresetNetwork network = make_preset_network(preset, "CartPole-v1", kSeed, rule);
   choose_backpropagation(network.preset.setting, static_cast<std::size_t>(how));
-  CollectedRound round(network, kEnvironments, kSeed);
-  AlignedBuffer<float> parameters(network.layout.parameter_count);
-  AlignedBuffer<float> gradient(network.layout.parameter_count);
-  const std::unique_ptr<Learner> learner = make_learner(
-      network.preset.setting, network.layout, round.plan({1, 0, 1}, kSeed), {parameters.span(), {gradient.span()}});
+  LearnedRound learned(std::move(network), kEnvironments);
   for (auto _ : state) {
-    // Every iteration learns from the policy that the samples are of.
-    std::copy(network.parameters.span().begin(), network.parameters.span().end(), parameters.data());
-    learner->ingest(round.segment());
-    learner->compute_gradient(0, 0);
-    learner->apply_gradient({0, gradient.size()}, gradient.span(), square_sum(gradient.span()));
-    learner->finish_update();
-    learner->finish_round();
+    learned.once();
     benchmark::ClobberMemory();
   }
-  const auto samples = static_cast<double>(steps_taken(round.segment()));
+  const auto samples = static_cast<double>(steps_taken(learned.round.segment()));
   set_rate(state, "samples/s", static_cast<double>(state.iterations()) * samples);
-  require(state, {.flops = samples * gradient_flops(network.layout)});
+  require(state, {.flops = samples * gradient_flops(learned.network.layout)});
 }
 
 void register_update(const std::string& rule, const std::string& preset) {

@@ -7,14 +7,11 @@
 //
 // The time is that of a whole learning phase, advantages and shuffling included; updates/s counts gradient steps. A
 // row fails unless learning has moved a good part of the parameters, and has kept all of them finite.
-#include <algorithm>
 #include <cmath>
-#include <memory>
 #include <string>
 #include <variant>
-#include <vector>
 
-#include "benchmarks/micro/support/collected_round.hpp"
+#include "benchmarks/loops/learned_round.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
 #include "parallel/agree/thread_update.hpp"
@@ -39,29 +36,24 @@ bool has_learned(std::span<const float> before, std::span<const float> after) {
 void update(benchmark::State& state, const std::string& preset, Backpropagation backpropagation,
             UpdateThreads sharing) {
   const int threads = sharing.threads;
-  PresetNetwork network = make_preset_network(preset, "Pendulum-v1", kSeed);
-  std::get<PpoSetting>(network.preset.setting).backpropagation = backpropagation;
-  CollectedRound round(network, kEnvironments, kSeed);
-  AlignedBuffer<float> parameters(network.layout.parameter_count);
-  std::vector<AlignedBuffer<float>> gradients;
-  LearnerStorage storage{parameters.span(), {}};
-  const int shards = threads_of_a_part(sharing.groups, static_cast<int>(network.layout.stacks.size()));
-  for (int shard = 0; shard < shards; ++shard) {
-    gradients.emplace_back(network.layout.parameter_count);
-    storage.gradients.push_back(gradients.back().span());
-  }
-  const LearnerPlan plan = round.plan({shards, 0, shards}, kSeed);
-  const std::unique_ptr<Learner> learner = make_learner(network.preset.setting, network.layout, plan, storage);
-  ThreadUpdate updates(*learner, shards, sharing);
+  PresetNetwork chosen = make_preset_network(preset, "Pendulum-v1", kSeed);
+  std::get<PpoSetting>(chosen.preset.setting).backpropagation = backpropagation;
+  const int shards = threads_of_a_part(sharing.groups, static_cast<int>(chosen.layout.stacks.size()));
+  LearnedRound learned(std::move(chosen), kEnvironments, shards);
+  const PresetNetwork& network = learned.network;
+  Learner& learner = *learned.learner;
+  ThreadUpdate updates(learner, shards, sharing);
   for (auto _ : state) {
     // Every iteration learns from the policy that the samples are of; the copy is a thousandth of the time.
-    std::copy(network.parameters.span().begin(), network.parameters.span().end(), parameters.data());
-    learner->ingest(round.segment());
+    learned.reset_parameters();
+    learner.ingest(learned.round.segment());
     updates.run();
     benchmark::ClobberMemory();
   }
-  if (!has_learned(network.parameters.span(), parameters.span())) state.SkipWithError("the updates have not learned");
-  set_rate(state, "updates/s", static_cast<double>(state.iterations()) * learner->updates_due());
+  if (!has_learned(network.parameters.span(), learned.storage.parameters.span())) {
+    state.SkipWithError("the updates have not learned");
+  }
+  set_rate(state, "updates/s", static_cast<double>(state.iterations()) * learner.updates_due());
   label_oversubscribed(state, threads);
   const int samples = std::get<PpoSetting>(network.preset.setting).epochs * network.preset.steps_per_round;
   const int cores = cores_at_work(threads);

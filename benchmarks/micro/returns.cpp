@@ -4,11 +4,8 @@
 //   returns/RULE/T     RULE is gae, vtrace or discounted (rewards to go); T the steps of the trajectory
 #include <string>
 
-#include "algorithms/returns/discounted_returns.hpp"
-#include "algorithms/returns/generalised_advantage.hpp"
-#include "algorithms/returns/vtrace.hpp"
+#include "benchmarks/loops/made_up_trajectory.hpp"
 #include "benchmarks/micro/support/harness.hpp"
-#include "benchmarks/micro/support/made_up_trajectory.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
 
 namespace prl {
@@ -20,15 +17,14 @@ struct StepBytes {
   std::size_t written;
 };
 
-// Calls `compute(columns, steps)` on a trajectory of each length.
-template <typename Compute>
-void register_rule(const std::string& rule, const StepBytes& bytes, Compute compute) {
+// Calls `compute` on a trajectory of each length.
+void register_rule(const std::string& rule, const StepBytes& bytes, void (MadeUpTrajectory::*compute)()) {
   for (const int steps : {16, 128, 1024, 8192}) {
     benchmark::RegisterBenchmark(
         ("returns/" + rule + "/" + std::to_string(steps)).c_str(), [=](benchmark::State& state) {
-          MadeUpTrajectory columns(static_cast<std::size_t>(steps));
+          MadeUpTrajectory trajectory(static_cast<std::size_t>(steps));
           for (auto _ : state) {
-            compute(columns, steps);
+            (trajectory.*compute)();
             benchmark::ClobberMemory();
           }
           set_rate(state, "steps/s", static_cast<double>(state.iterations()) * steps);
@@ -45,15 +41,8 @@ void register_rule(const std::string& rule, const StepBytes& bytes, Compute comp
 int main(int argc, char** argv) {
   constexpr std::size_t kFloat = sizeof(float);
   // Rewards, values and ends; bootstrap values lie where episodes are cut, which is rare.
-  prl::register_rule("gae", {2 * kFloat + 1, 2 * kFloat}, [](prl::MadeUpTrajectory& c, int steps) {
-    prl::generalised_advantage(c.view(), steps, 0.99F, 0.95F, c.advantages, c.returns);
-  });
-  prl::register_rule("vtrace", {3 * kFloat + 1, 2 * kFloat}, [](prl::MadeUpTrajectory& c, int steps) {
-    prl::vtrace({c.rewards.data(), c.ends.data(), c.log_ratios.data(), c.values.data(), c.bootstrap.data()}, steps, {},
-                c.returns, c.advantages);
-  });
-  prl::register_rule("discounted", {kFloat + 1, kFloat}, [](prl::MadeUpTrajectory& c, int steps) {
-    prl::discounted_returns(c.view(), steps, 0.99F, prl::ReturnKind::kRewardToGo, c.returns);
-  });
+  prl::register_rule("gae", {2 * kFloat + 1, 2 * kFloat}, &prl::MadeUpTrajectory::compute_gae);
+  prl::register_rule("vtrace", {3 * kFloat + 1, 2 * kFloat}, &prl::MadeUpTrajectory::compute_vtrace);
+  prl::register_rule("discounted", {kFloat + 1, kFloat}, &prl::MadeUpTrajectory::compute_discounted);
   return prl::run_benchmarks(argc, argv);
 }

@@ -9,8 +9,8 @@
 #include <variant>
 
 #include "algorithms/descriptor.hpp"
+#include "benchmarks/loops/learned_round.hpp"
 #include "benchmarks/micro/support/harness.hpp"
-#include "benchmarks/micro/support/learned_round.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
 #include "core/simulator.hpp"
 
@@ -36,11 +36,11 @@ void sac(benchmark::State& state, const std::string& preset) {
   network.preset.steps_per_round = 4096;
   LearnedRound learned(std::move(network), 16);
   const NetworkLayout& layout = learned.network.layout;
-  std::ranges::copy(learned.network.parameters.span(), learned.parameters.data());
+  const std::span<const float> gradient = learned.learner->gradient(0);
   learned.learner->ingest(learned.round.segment());
   while (state.KeepRunning()) {
     learned.learner->compute_gradient(0, 0);
-    learned.learner->apply_gradient({0, learned.gradient.size()}, learned.gradient.span(), 0.0);
+    learned.learner->apply_gradient({0, gradient.size()}, gradient, 0.0);
     learned.learner->finish_update();
   }
   set_rate(state, "updates/s", static_cast<double>(state.iterations()));

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "algorithms/optimisers/optimiser.hpp"
+#include "benchmarks/loops/optimiser_step.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
 #include "core/numerics/aligned_buffer.hpp"
@@ -21,18 +21,6 @@ namespace {
 constexpr std::size_t kParameters = 135000;
 constexpr int kMostThreads = 2;
 
-OptimiserSetting setting_of(OptimiserKind kind) {
-  OptimiserSetting setting;
-  setting.kind = kind;
-  return setting;
-}
-
-AlignedBuffer<float> some_gradient() {
-  AlignedBuffer<float> gradient(kParameters);
-  for (std::size_t i = 0; i < kParameters; ++i) gradient[i] = 1e-3F * static_cast<float>(i % 17) - 8e-3F;
-  return gradient;
-}
-
 // A step reads the gradient, the parameters and the averages that the rule keeps, and writes all but the gradient.
 void require_step(benchmark::State& state, OptimiserKind kind) {
   constexpr double kVectorBytes = sizeof(float) * kParameters;
@@ -42,17 +30,12 @@ void require_step(benchmark::State& state, OptimiserKind kind) {
                   .span_bytes = (kept + 1.0) * kVectorBytes});
 }
 
-void push(Optimiser& optimiser, std::span<float> parameters, std::span<const float> gradient) {
-  optimiser.step({0, kParameters}, parameters, gradient, 1.0);
-  optimiser.finish_update();
-  benchmark::ClobberMemory();
-}
-
-void step_own(benchmark::State& state, OptimiserKind kind) {
-  AlignedBuffer<float> parameters(kParameters);
-  const AlignedBuffer<float> gradient = some_gradient();
-  Optimiser optimiser(kParameters, setting_of(kind), 1);
-  while (state.KeepRunning()) push(optimiser, parameters.span(), gradient.span());
+void measure_steps(benchmark::State& state, OptimiserKind kind, const SharedParameters* shared) {
+  OptimiserLoop loop(kind, kParameters, shared);
+  while (state.KeepRunning()) {
+    loop.once();
+    benchmark::ClobberMemory();
+  }
   set_rate(state, "updates/s", static_cast<double>(state.iterations()));
   require_step(state, kind);
 }
@@ -64,11 +47,7 @@ HogwildParameters& shared_parameters() {
 }
 
 void step_shared(benchmark::State& state, OptimiserKind kind) {
-  const AlignedBuffer<float> gradient = some_gradient();
-  Optimiser optimiser(kParameters, setting_of(kind), 1, &shared_parameters().shared(state.thread_index()));
-  while (state.KeepRunning()) push(optimiser, {}, gradient.span());
-  set_rate(state, "updates/s", static_cast<double>(state.iterations()));
-  require_step(state, kind);
+  measure_steps(state, kind, &shared_parameters().shared(state.thread_index()));
   label_oversubscribed(state, state.threads());
 }
 
@@ -91,7 +70,7 @@ int main(int argc, char** argv) {
   using namespace prl;
   for (const auto& [name, kind] : {std::pair{"rmsprop", OptimiserKind::kRmsProp}, {"adam", OptimiserKind::kAdam}}) {
     benchmark::RegisterBenchmark((std::string("step/own/") + name).c_str(), [kind = kind](benchmark::State& state) {
-      step_own(state, kind);
+      measure_steps(state, kind, nullptr);
     })->Unit(benchmark::kMicrosecond);
     benchmark::RegisterBenchmark((std::string("step/shared/") + name).c_str(),
                                  [kind = kind](benchmark::State& state) { step_shared(state, kind); })

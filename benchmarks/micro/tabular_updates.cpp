@@ -23,9 +23,9 @@
 #include "algorithms/tabular/table_learners.hpp"
 #include "algorithms/tabular/tabular_agent.hpp"
 #include "algorithms/tabular/transition_source.hpp"
+#include "benchmarks/loops/tables.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
-#include "envs/tabular/random_mdp.hpp"
 #include "envs/tabular/registry.hpp"
 #include "parallel/tabular/table_storage.hpp"
 
@@ -33,7 +33,6 @@ namespace prl {
 namespace {
 
 constexpr std::uint64_t kSeed = 1;
-constexpr double kGamma = 0.95;
 constexpr int kBatch = 4096;
 constexpr std::uint64_t kSweeps = 64;
 constexpr std::uint64_t kSteps = kSweeps * kBatch;  // of a team's run
@@ -63,7 +62,7 @@ void update_cells(benchmark::State& state, int states) {
     transition = {static_cast<int>(rng.below(count)), static_cast<int>(rng.below(kActions)),
                   static_cast<int>(rng.below(count)), 0, rng.uniform<double>()};
   }
-  const BootstrapSetting bootstrap{kActions, kGamma, 1};
+  const BootstrapSetting bootstrap{kActions, kTableGamma, 1};
   const StepSize step_size = StepSize::constant(0.1);
   std::size_t next = 0;
   for (auto _ : state) {
@@ -78,7 +77,7 @@ void update_cells(benchmark::State& state, int states) {
 }
 
 const TransitionTable& table() {
-  static const TransitionTable made = random_mdp({.states = 1024, .actions = 8, .branching = 4, .seed = kSeed});
+  static const TransitionTable made = random_table(1024);
   return made;
 }
 
@@ -94,13 +93,10 @@ const std::vector<TabularTransition>& pool() {
 
 template <typename TransitionSource>
 void learn_serially(benchmark::State& state, const TransitionSource& source) {
-  std::vector<double> q(table().pairs(), 0.0);
-  std::vector<std::uint32_t> visits(table().pairs(), 0);
-  const SingleLearner<TransitionSource> learner(source, {table().actions(), kGamma, 1}, StepSize::power(0.8), q,
-                                                visits);
+  TableUpdateLoop<TransitionSource, PlainCells> loop(table(), source);
   std::uint64_t index = 0;
-  for (auto _ : state) learner(index++ % kSteps);
-  benchmark::DoNotOptimize(q.data());
+  for (auto _ : state) loop.update(index++ % kSteps);
+  benchmark::DoNotOptimize(loop);
   set_rate(state, "updates/s", static_cast<double>(state.iterations()));
   require_updates(state, 1.0, table().pairs());
 }
@@ -127,7 +123,7 @@ void finish(benchmark::State& state, const Team& team) {
 template <typename TransitionSource>
 void sweep(benchmark::State& state, const Team& team, const TransitionSource& source) {
   TableStorage storage = storage_of(team);
-  SweepLearner<TransitionSource> rule(source, {table().actions(), kGamma, 1}, StepSize::power(0.8), storage.q,
+  SweepLearner<TransitionSource> rule(source, {table().actions(), kTableGamma, 1}, StepSize::power(0.8), storage.q,
                                       storage.after_sweep, storage.visits);
   const SweepPlan plan{table().states(), team.workers, kBatch, kSweeps};
   for (auto _ : state) {
@@ -151,25 +147,15 @@ void run_free(benchmark::State& state, const Team& team, TableStorage& storage, 
 template <typename TransitionSource>
 void share(benchmark::State& state, const Team& team, const TransitionSource& source) {
   TableStorage storage = storage_of(team);
-  const SharedLearner<TransitionSource> learner(source, {table().actions(), kGamma, 1}, StepSize::power(0.8), storage.q,
-                                                storage.visits);
+  const SharedLearner<TransitionSource> learner(source, {table().actions(), kTableGamma, 1}, StepSize::power(0.8),
+                                                storage.q, storage.visits);
   run_free(state, team, storage, learner);
-}
-
-TabularAgentSetting agent_setting(TabularRule rule, int episode_limit) {
-  TabularAgentSetting setting;
-  setting.rule = rule;
-  setting.gamma = kGamma;
-  setting.walk.episode_limit = episode_limit;
-  return setting;
 }
 
 void step_agent(benchmark::State& state, TabularRule rule, const TableInfo& info) {
   const TransitionTable walked = transition_table(info.name);
-  std::vector<double> q(walked.pairs(), 0.0);
-  std::vector<std::uint32_t> visits(walked.pairs(), 0);
-  TabularAgent<TransitionTable, PlainCells> agent(walked, agent_setting(rule, info.time_limit), q, visits, 0);
-  for (auto _ : state) benchmark::DoNotOptimize(agent.step());
+  TableAgentLoop<PlainCells> loop(walked, agent_setting(rule, info.time_limit));
+  for (auto _ : state) benchmark::DoNotOptimize(loop.once());
   set_rate(state, "updates/s", static_cast<double>(state.iterations()));
   require_updates(state, 1.0, walked.pairs());
 }

@@ -20,9 +20,9 @@
 #include <string>
 #include <vector>
 
+#include "benchmarks/loops/learned_round.hpp"
 #include "benchmarks/micro/support/checksum.hpp"
 #include "benchmarks/micro/support/harness.hpp"
-#include "benchmarks/micro/support/learned_round.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/fork_join_group.hpp"
 
@@ -122,18 +122,12 @@ class Update {
  public:
   explicit Update(const std::string& preset)
       : learned_(make_preset_network(preset, "Pendulum-v1", LearnedRound::kSeed), kEnvironments) {
-    std::ranges::copy(learned_.network.parameters.span(), learned_.parameters.data());
     learned_.learner->ingest(learned_.round.segment());
   }
 
-  void once() {
-    const std::span<const float> gradient = learned_.gradient.span();
-    learned_.learner->compute_gradient(0, 0);
-    learned_.learner->apply_gradient({0, gradient.size()}, gradient, square_sum(gradient));
-    learned_.learner->finish_update();
-  }
+  void once() { learned_.update(); }
 
-  std::span<const std::byte> result() const { return std::as_bytes(learned_.parameters.span()); }
+  std::span<const std::byte> result() const { return std::as_bytes(learned_.storage.parameters.span()); }
 
  private:
   LearnedRound learned_;

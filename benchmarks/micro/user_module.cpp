@@ -14,8 +14,8 @@
 #include <utility>
 
 #include "algorithms/networks/initialisation.hpp"
+#include "benchmarks/loops/learned_round.hpp"
 #include "benchmarks/micro/support/harness.hpp"
-#include "benchmarks/micro/support/learned_round.hpp"
 #include "benchmarks/micro/support/timed_rounds.hpp"
 #include "core/numerics/random.hpp"
 #include "core/policies/policy_kernel.hpp"

@@ -5,15 +5,12 @@ endif()
 
 add_executable(steady_loops
   allocation_count.cpp
-  communication_loops.cpp
-  environment_loops.cpp
   instruction_count.cpp
   learning_loops.cpp
-  meeting_loops.cpp
   rank_collecting.cpp
   rank_loops.cpp
-  replay_loops.cpp
+  serial_loops.cpp
   steady_loops.cpp
-  tabular_loops.cpp)
+  thread_loops.cpp)
 target_link_libraries(steady_loops PRIVATE
   prl_benchmark prl_tabular prl_mpi prl_environment_loops prl_build_info nlohmann_json::nlohmann_json)

@@ -24,7 +24,6 @@
 #include <vector>
 
 #include "benchmarks/steady/allocation_count.hpp"
-#include "benchmarks/steady/brief_loops.hpp"
 #include "benchmarks/steady/instruction_count.hpp"
 #include "benchmarks/steady/rank_collecting.hpp"
 #include "benchmarks/steady/steady_loop.hpp"
@@ -42,19 +41,16 @@ void run_iterations(const SteadyLoop& loop, int iterations) {
   for (int i = 0; i < iterations; ++i) loop.once();
 }
 
-std::vector<SteadyLoop> joined(std::initializer_list<std::vector<SteadyLoop> (*)()> layers) {
+std::vector<SteadyLoop> joined(std::initializer_list<std::vector<SteadyLoop>> lists) {
   std::vector<SteadyLoop> all;
-  for (const auto& made : layers) {
-    for (SteadyLoop& loop : made()) all.push_back(std::move(loop));
-  }
+  for (const std::vector<SteadyLoop>& loops : lists) all.insert(all.end(), loops.begin(), loops.end());
   return all;
 }
 
 void run_for_callgrind() {
   // Volatile, so that the compiler can neither inline the call nor make it to a renamed copy.
   const volatile auto counted_iteration = &prl_counted_iteration;
-  for (const SteadyLoop& loop :
-       joined({environment_loops, brief_learning_loops, replay_loops, communication_loops, tabular_loops})) {
+  for (const SteadyLoop& loop : joined({serial_loops(), learning_loops(Updates::kBrief)})) {
     loop.once();
     counted_iteration(&loop);
     std::fprintf(stderr, "counted %s\n", loop.name.c_str());
@@ -62,8 +58,7 @@ void run_for_callgrind() {
 }
 
 std::vector<SteadyLoop> loops_of_this_process() {
-  return joined({environment_loops, learning_loops, replay_loops, communication_loops, tabular_loops, threaded_loops,
-                 meeting_loops});
+  return joined({serial_loops(), learning_loops(Updates::kWhole), thread_loops()});
 }
 
 struct Counted {

@@ -147,6 +147,7 @@ def test_another_program_makes_the_records_stale(example: Study) -> None:
 @pytest.mark.parametrize(
     ("name", "source"),
     [
+        ("communication", "benchmarks/loops/codecs.hpp"),
         ("communication", "benchmarks/micro/codecs.cpp"),
         ("gossip", "experiments/programs/gossip_mixing.cpp"),
         ("hosts", "experiments/hosts/delay_relay.cpp"),

@@ -17,7 +17,7 @@ int run_benchmarks_silently(int argc, char** argv);
 // Adds a rate over the measured time to the benchmark's counters, e.g. "steps/s".
 void set_rate(benchmark::State& state, const std::string& unit, double count);
 
-// Skips a row that this machine cannot run. benchmarks/table.py tells that from a failure.
+// Skips a row that this machine cannot run. python/prl/bench/results.py tells that from a failure.
 inline void skip_as_not_run(benchmark::State& state, const std::string& reason) {
   state.SkipWithError(("not run: " + reason).c_str());
 }

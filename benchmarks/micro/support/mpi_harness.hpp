@@ -42,4 +42,13 @@ int run_benchmarks_of_ranks(int argc, char** argv);
 void measure_ranks(benchmark::State& state, const MpiSession& session, benchmark::IterationCount batch,
                    const std::function<void(benchmark::IterationCount)>& run);
 
+// The same for a loop whose once() is an iteration.
+template <typename Loop>
+void measure_loop_of_ranks(benchmark::State& state, const MpiSession& session, benchmark::IterationCount batch,
+                           Loop& loop) {
+  measure_ranks(state, session, batch, [&loop](benchmark::IterationCount iterations) {
+    for (benchmark::IterationCount i = 0; i < iterations; ++i) loop.once();
+  });
+}
+
 }  // namespace prl

@@ -1,4 +1,4 @@
-// The work of one iteration that nobody can do without who computes what a benchmark times. benchmarks/limits/bounds.py
+// The work of one iteration that any implementation of a benchmark's subject must do. python/prl/bench/limits/bounds.py
 // divides it by what `make limits` has measured of the machine: the column `share of the limit`.
 #pragma once
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
+#include <memory>
 
 #include "benchmarks/micro/support/preset_network.hpp"
 #include "core/learner.hpp"
@@ -12,15 +13,23 @@
 
 namespace prl {
 
+// An actor of `environments` environments that acts as the preset's algorithm does while it trains.
+inline std::unique_ptr<Actor> make_actor(const PresetNetwork& network, int environments, std::uint64_t seed) {
+  const ActorSetting setting{.layout = network.layout,
+                             .seed = seed,
+                             .step_cost = {},
+                             .exploration = exploration_of(network.preset.setting, environments),
+                             .episodes_each = needs_of(network.preset.setting).episodes / environments};
+  return network.environment->actors(setting)(0, environments);
+}
+
 class CollectedRound {
  public:
   // Of a round as the preset's rule wants it, in `environments` environments.
   CollectedRound(const PresetNetwork& network, int environments, std::uint64_t seed)
       : environments_(environments), layout_(layout_for(network, environments)) {
     blocks_ = AlignedBuffer<std::byte>(layout_.block_bytes() * static_cast<std::size_t>(environments));
-    const int episodes_each = needs_of(network.preset.setting).episodes / environments;
-    const auto actor = network.environment->actors(
-        {.layout = network.layout, .seed = seed, .step_cost = {}, .episodes_each = episodes_each})(0, environments);
+    const auto actor = make_actor(network, environments, seed);
     actor->collect(network.parameters.data(), segment(), std::atomic<bool>(false));
   }
 
@@ -38,6 +47,7 @@ class CollectedRound {
                          network.layout.spec.step_action_size()};
     layout.agents = std::max(1, network.layout.spec.agents);
     layout.recurrent_size = network.layout.spec.state_size();
+    layout.action_values = needs.action_values;
     if (needs.episodes > 0) layout.steps = needs.episodes / environments * time_limit;
     if (needs.cut_observations) layout.cut_rows = most_cuts(layout.steps, time_limit);
     return layout;

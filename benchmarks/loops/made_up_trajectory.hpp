@@ -1,11 +1,14 @@
-// A trajectory of one environment with random rewards and values that ends an episode every 100 steps, and room for the
-// targets that are computed from it.
+// The targets of a trajectory of one environment, which has random rewards and values and ends an episode every 100
+// steps.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <vector>
 
+#include "algorithms/returns/discounted_returns.hpp"
+#include "algorithms/returns/generalised_advantage.hpp"
+#include "algorithms/returns/vtrace.hpp"
 #include "core/numerics/random.hpp"
 #include "core/rollouts/episode_end.hpp"
 #include "core/rollouts/segment.hpp"
@@ -29,6 +32,15 @@ struct MadeUpTrajectory {
       if (t % 100 == 99) ends[t] = kTerminated;
     }
   }
+
+  void compute_gae() { generalised_advantage(view(), steps(), 0.99F, 0.95F, advantages, returns); }
+  void compute_vtrace() {
+    vtrace({rewards.data(), ends.data(), log_ratios.data(), values.data(), bootstrap.data()}, steps(), {}, returns,
+           advantages);
+  }
+  void compute_discounted() { discounted_returns(view(), steps(), 0.99F, ReturnKind::kRewardToGo, returns); }
+
+  int steps() const { return static_cast<int>(rewards.size()); }
 
   TrajectoryView view() {
     TrajectoryView view;
