@@ -24,6 +24,7 @@ if(SKBUILD)
   # The quick profile's page shows this run's timings beside the user's.
   install(FILES results/machines/amd-epyc-avx-512-2-cores.tar.xz DESTINATION lib/results/machines)
   install(FILES requirements.txt requirements-ray.txt DESTINATION lib)
+  install(FILES benchmarks/loops/codecs.hpp DESTINATION lib/benchmarks/loops)
   install(FILES benchmarks/micro/codecs.cpp DESTINATION lib/benchmarks/micro)
   install(FILES benchmarks/micro/support/harness.cpp benchmarks/micro/support/harness.hpp
     DESTINATION lib/benchmarks/micro/support)
