@@ -5,7 +5,21 @@ add_library(prl_algorithms STATIC ${sources} tensor/staged_learner.cpp tensor/te
 target_link_libraries(prl_algorithms PUBLIC prl_core prl_tabular)
 target_precompile_headers(prl_algorithms PRIVATE ${prl_standard_headers})
 file(GLOB own_names */*_descriptor.cpp)
-prl_compile_together(prl_algorithms ${own_names} ppo/ppo_presets.cpp reinforce/reinforce_presets.cpp)
+prl_compile_together(prl_algorithms ${own_names} presets/presets.cpp)
+
+file(GLOB preset_files CONFIGURE_DEPENDS presets/*.toml)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${preset_files})
+set(preset_texts "")
+foreach(file IN LISTS preset_files)
+  cmake_path(GET file STEM algorithm)
+  file(READ ${file} text)
+  string(APPEND preset_texts "{\"${algorithm}\", R\"toml(${text})toml\"},\n")
+endforeach()
+file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/presets_text.hpp @ONLY CONTENT
+  "#pragma once\ninline constexpr struct { const char* name; const char* text; } kPresetTexts[] = {\n@preset_texts@};\n")
+target_link_libraries(prl_algorithms PRIVATE tomlplusplus::tomlplusplus)
+set_source_files_properties(presets/presets.cpp PROPERTIES INCLUDE_DIRECTORIES ${CMAKE_BINARY_DIR}/generated)
+
 # An algorithm's folder has a descriptor, and its learner is in the file that is named like the folder.
 list(TRANSFORM own_names REPLACE ".*/([^/]+)/[^/]+$" "\\1/\\1.cpp" OUTPUT_VARIABLE learners)
 prl_hot_sources(prl_algorithms */*_loss.cpp ${learners} trpo/trust_region.cpp networks/backpropagation.cpp networks/dense_passes.cpp

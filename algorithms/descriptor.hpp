@@ -57,8 +57,6 @@ struct RoundShape {
 // The functions get the RuleSetting that the descriptor was made from.
 struct Descriptor {
   std::string_view name;
-  // Returns the algorithm's named presets. algorithms/presets/default.hpp derives the default from them.
-  std::vector<RulePreset> (*presets)(std::string_view environment, ActionKind actions) = nullptr;
   std::unique_ptr<Learner> (*make_learner)(const RuleSetting&, const NetworkLayout&, const LearnerPlan&,
                                            LearnerStorage) = nullptr;
   // Throws std::invalid_argument for rounds that the algorithm cannot learn from. Optional.

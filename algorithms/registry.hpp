@@ -43,9 +43,14 @@ struct RulePreset {
   int environments = 0;          // 0: the run's default
   std::string_view caveat = {};  // what a user who chose it for this environment should know
   bool stagger_resets = false;
+  long steps = 100'000;  // of a run that names no length
 };
 
-inline constexpr std::string_view kNotTuned = "it has no settings for this environment and uses those of CartPole-v1";
+// What a run gets if it names no preset, and the same for --algorithm ape-x.
+inline constexpr std::string_view kDefaultPreset = "default";
+inline constexpr std::string_view kApexDefaultPreset = "apex-default";
+
+inline bool is_default_preset(std::string_view name) { return name == kDefaultPreset || name == kApexDefaultPreset; }
 
 // The algorithms that train a network, as --algorithm takes them, in the order in which they are listed.
 std::vector<std::string_view> rule_names();
@@ -70,7 +75,7 @@ RuleSetting rule_of_part(RuleSetting setting, int workers);
 // Why the rule has no use for actions of that kind; empty where it has.
 std::string_view why_not(std::string_view rule, ActionKind actions);
 
-// The presets of a rule for an environment, the default first.
+// The presets of a rule for an environment, the default first. They are in algorithms/presets/.
 std::vector<RulePreset> presets_of(std::string_view rule, std::string_view environment,
                                    ActionKind actions = ActionKind::kDiscrete);
 

@@ -20,7 +20,8 @@ endif()
 
 file(GLOB_RECURSE sources
   ${SOURCE_DIR}/core/*.?pp ${SOURCE_DIR}/envs/*.?pp ${SOURCE_DIR}/device/*.?pp ${SOURCE_DIR}/device/*.cu*
-  ${SOURCE_DIR}/algorithms/*.?pp ${SOURCE_DIR}/python/prl/env_host/*.py ${SOURCE_DIR}/python/prl/*.toml
+  ${SOURCE_DIR}/algorithms/*.?pp ${SOURCE_DIR}/algorithms/*.toml
+  ${SOURCE_DIR}/python/prl/env_host/*.py ${SOURCE_DIR}/python/prl/*.toml
   ${SOURCE_DIR}/parallel/*.?pp ${SOURCE_DIR}/runner/*.?pp)
 file(GLOB build_files ${SOURCE_DIR}/CMakeLists.txt ${SOURCE_DIR}/cmake/*.cmake
   ${SOURCE_DIR}/core/CMakeLists.txt ${SOURCE_DIR}/envs/CMakeLists.txt ${SOURCE_DIR}/device/CMakeLists.txt

@@ -27,7 +27,7 @@ set(cold "^(cli|config|io|tune)/|^program|curve_limit|diagnostics_log|mode_table
 list(FILTER cold_sources INCLUDE REGEX ${cold})
 list(FILTER sources EXCLUDE REGEX ${cold})
 set(libraries prl_atomic_file prl_envs prl_simulators prl_device prl_algorithms prl_tabular prl_parallel prl_mpi
-  nlohmann_json::nlohmann_json CLI11::CLI11 fmt::fmt)
+  nlohmann_json::nlohmann_json CLI11::CLI11 fmt::fmt tomlplusplus::tomlplusplus)
 
 # What runs before and after the rounds. Optimising it fully would take longer than it ever saves.
 add_library(prl_runner_cold OBJECT ${cold_sources})
@@ -50,12 +50,6 @@ file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/secret_names_text.hpp @ONLY
 add_library(prl_runner STATIC ${sources} $<TARGET_OBJECTS:prl_runner_cold>)
 target_link_libraries(prl_runner PUBLIC ${libraries})
 set_target_properties(prl_runner prl_runner_cold PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
-if(tomlplusplus_FOUND)
-  target_link_libraries(prl_runner_cold PRIVATE tomlplusplus::tomlplusplus)
-  target_link_libraries(prl_runner PRIVATE tomlplusplus::tomlplusplus)
-else()
-  target_include_directories(prl_runner_cold SYSTEM PRIVATE ${PRL_TOMLPLUSPLUS_INCLUDE})
-endif()
 
 add_executable(prl main.cpp)
 target_link_libraries(prl PRIVATE prl_runner)

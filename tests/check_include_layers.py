@@ -11,7 +11,7 @@ ALLOWED = {
     "core": ({"core"}, ()),
     "envs": ({"core", "envs"}, ("nlohmann/",)),
     "device": ({"core", "envs", "device"}, ()),
-    "algorithms": ({"core", "algorithms"}, ("torch/",)),
+    "algorithms": ({"core", "algorithms", "presets_text.hpp"}, ("torch/",)),
     "parallel": ({"core", "parallel"}, ("tbb/", "mpi.h", "thread")),
     "runner": ({"core", "envs", "device", "algorithms", "parallel", "runner", "build_info.hpp", "sb3_keywords_text.hpp", "secret_names_text.hpp"}, ("tbb/", "thread", "nlohmann/", "CLI/")),
 }

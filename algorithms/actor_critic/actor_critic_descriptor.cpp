@@ -1,5 +1,4 @@
 #include "algorithms/actor_critic/actor_critic.hpp"
-#include "algorithms/actor_critic/actor_critic_presets.hpp"
 #include "algorithms/descriptor.hpp"
 
 namespace prl {
@@ -16,7 +15,6 @@ std::unique_ptr<Learner> construct(const RuleSetting& setting, const NetworkLayo
 
 Descriptor describe(const A2cSetting& setting) {
   return {.name = "a2c",
-          .presets = [](std::string_view environment, ActionKind) { return a2c_presets(environment); },
           .make_learner = construct<A2cSetting>,
           .check_round = check_steps_of<A2cSetting>,
           .capabilities = {.why_not_on_tensors = "",
@@ -28,7 +26,6 @@ Descriptor describe(const A2cSetting& setting) {
 
 Descriptor describe(const VtraceSetting& /*setting*/) {
   return {.name = "vtrace",
-          .presets = [](std::string_view environment, ActionKind) { return vtrace_presets(environment); },
           .make_learner = construct<VtraceSetting>,
           .check_round = check_steps_of<VtraceSetting>,
           .needs = {.cut_observations = true},

@@ -1,6 +1,5 @@
 #include "algorithms/descriptor.hpp"
 #include "algorithms/dqn/dqn.hpp"
-#include "algorithms/dqn/dqn_presets.hpp"
 
 namespace prl {
 namespace {
@@ -22,7 +21,6 @@ Descriptor describe(const DqnSetting& setting) {
   const char* const target = "--target-interval 0 updates the target network when workers synchronise";
   return {
       .name = "dqn",
-      .presets = [](std::string_view environment, ActionKind) { return dqn_presets(environment); },
       .make_learner = construct_learner<DqnLearner, DqnSetting>,
       .check_round = check_replay,
       .divide = divide,

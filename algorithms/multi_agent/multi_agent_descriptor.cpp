@@ -10,22 +10,6 @@ namespace prl {
 namespace {
 
 template <typename Setting>
-std::vector<RulePreset> presets(std::string_view /*environment*/, ActionKind /*actions*/) {
-  PpoSetting ppo;
-  ppo.learning_rate = 4e-3F;
-  ppo.anneal_learning_rate = true;
-  ppo.gamma = 0.95F;
-  ppo.gae_lambda = 0.9F;
-  ppo.epochs = 4;
-  ppo.minibatch = 600;
-  ppo.loss.entropy_coefficient = 0.01F;
-  const NetworkSpec network{
-      .hidden = {64, 64}, .shared_trunk = false, .normalise_observations = true, .normalise_rewards = true};
-  return {
-      {"tuned", "for simple_spread_v4: 64x64 networks with normalisation, 32 worlds", network, Setting{ppo}, 1600, 32}};
-}
-
-template <typename Setting>
 std::unique_ptr<Learner> construct(const RuleSetting& setting, const NetworkLayout& layout, const LearnerPlan& plan,
                                    LearnerStorage storage) {
   return make_multi_agent_ppo(layout, std::get<Setting>(setting).ppo, plan, std::move(storage));
@@ -53,7 +37,6 @@ void fit_network(const RuleSetting& setting, NetworkSpec& network) {
 template <typename Setting>
 Descriptor describe_as(std::string_view name, const Setting& setting) {
   return {.name = name,
-          .presets = presets<Setting>,
           .make_learner = construct<Setting>,
           .check_round = check_worlds<Setting>,
           .fit_network = fit_network<Setting>,

@@ -136,13 +136,4 @@ void pass_back_layer(const DenseLayer& layer, const float* parameters, int rows,
   }
 }
 
-void Delta::pass_back(const DenseLayer& layer, const float* parameters, int rows) {
-  pass_back(layer, parameters, rows, {});
-}
-
-void Delta::pass_back(const DenseLayer& layer, const float* parameters, int rows, Activated x) {
-  pass_back_layer(layer, parameters, rows, values_.data(), x, below_.data(), scratch_.data());
-  std::swap(values_, below_);
-}
-
 }  // namespace prl

@@ -37,23 +37,4 @@ void pass_back_product(int rows, int outputs, int inputs, const float* d_outputs
 void pass_back_layer(const DenseLayer& layer, const float* parameters, int rows, const float* d_outputs, Activated x,
                      float* d_inputs, float* scratch);
 
-// The derivative of a loss on its way down a stack of hidden layers, [rows][width]. Programs of earlier releases use it.
-class Delta {
- public:
-  Delta() = default;
-  Delta(int max_rows, int width)
-      : values_(area(max_rows, width)), below_(values_.size()), scratch_(2 * values_.size()) {}
-
-  float* data() { return values_.data(); }
-  // Replaces dy by dx.
-  void pass_back(const DenseLayer& layer, const float* parameters, int rows);
-  // Replaces dy by dx * act'(x).
-  void pass_back(const DenseLayer& layer, const float* parameters, int rows, Activated x);
-
- private:
-  AlignedBuffer<float> values_;
-  AlignedBuffer<float> below_;
-  AlignedBuffer<float> scratch_;
-};
-
 }  // namespace prl

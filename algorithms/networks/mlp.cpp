@@ -90,10 +90,6 @@ void Mlp::pass_to_last_inputs(const float* parameters, int count, BlockRows rows
   apply_head({first.outputs, count, 0, 0}, zeros_.data(), weights, hidden_.delta(1, rows), rows.count, d_inputs);
 }
 
-void Mlp::last_inputs_gradient(const float* parameters, int count, float* d_inputs) {
-  pass_to_last_inputs(parameters, count, {{0, rows_}, 0}, d_inputs);
-}
-
 void Mlp::last_inputs_gradient_of_rows(const float* parameters, std::span<const int> rows, int first,
                                        const float* d_outputs, int count, float* d_inputs) {
   const BlockRows kept{{first, static_cast<int>(rows.size())}, first};

@@ -28,10 +28,8 @@ class Mlp {
                 const float* d_features = nullptr);
   // Keeps only these rows, given in ascending order, for a backward pass that writes no gradient.
   void keep_rows(std::span<const int> rows);
-  // Writes the derivative by the last `count` inputs, [rows][count]. Call it after backward().
-  void last_inputs_gradient(const float* parameters, int count, float* d_inputs);
-  // Does what keep_rows(), backward() and last_inputs_gradient() do, for some rows of a span that begins at `first`. It
-  // touches no other span's rows, so threads may call it at the same time.
+  // Does what keep_rows() and backward() do for some rows of a span that begins at `first`, and writes the derivative by
+  // the last `count` inputs, [rows][count]. It touches no other span's rows, so threads may call it at the same time.
   void last_inputs_gradient_of_rows(const float* parameters, std::span<const int> rows, int first,
                                     const float* d_outputs, int count, float* d_inputs);
 

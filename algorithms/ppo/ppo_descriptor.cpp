@@ -1,13 +1,11 @@
 #include "algorithms/descriptor.hpp"
 #include "algorithms/ppo/ppo.hpp"
-#include "algorithms/ppo/ppo_presets.hpp"
 
 namespace prl {
 
 Descriptor describe(const PpoSetting& setting) {
   const bool corrects = setting.lag_correction != LagCorrection::kNone;
   return {.name = "ppo",
-          .presets = [](std::string_view environment, ActionKind) { return ppo_presets(environment); },
           .make_learner = construct_learner<PpoLearner, PpoSetting>,
           .check_round = check_steps_of<PpoSetting>,
           .needs = {.cut_observations = corrects},

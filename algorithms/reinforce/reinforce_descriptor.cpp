@@ -1,12 +1,10 @@
 #include "algorithms/descriptor.hpp"
 #include "algorithms/reinforce/reinforce.hpp"
-#include "algorithms/reinforce/reinforce_presets.hpp"
 
 namespace prl {
 
 Descriptor describe(const ReinforceSetting& setting) {
   return {.name = "reinforce",
-          .presets = [](std::string_view environment, ActionKind) { return reinforce_presets(environment); },
           .make_learner = construct_learner<ReinforceLearner, ReinforceSetting>,
           .check_round = check_steps_of<ReinforceSetting>,
           .divide = [](RuleSetting& own, int workers) { std::get<ReinforceSetting>(own).episodes /= workers; },

@@ -5,7 +5,6 @@
 #include "algorithms/descriptor.hpp"
 #include "algorithms/sac/device_sac.hpp"
 #include "algorithms/sac/sac.hpp"
-#include "algorithms/sac/sac_presets.hpp"
 
 namespace prl {
 namespace {
@@ -71,7 +70,6 @@ Descriptor describe(const SacSetting& setting) {
   constexpr const char* kContinuous = "it differentiates its critics by continuous actions";
   return {
       .name = "sac",
-      .presets = sac_presets,
       .make_learner = construct,
       .check_round = check_replay,
       .divide = divide,

@@ -2,29 +2,10 @@
 #include <limits>
 
 #include "algorithms/descriptor.hpp"
-#include "algorithms/tabular/table_presets.hpp"
 #include "algorithms/temporal_difference/td_learner.hpp"
 
 namespace prl {
 namespace {
-
-template <typename Setting>
-std::vector<RulePreset> table_presets(std::string_view /*environment*/, ActionKind /*actions*/) {
-  std::vector<RulePreset> presets;
-  for (const TablePreset& shared : kTablePresets) {
-    Setting setting;
-    setting.step_size = shared.step_size;
-    setting.epsilon = for_each_agent(shared.epsilon, static_cast<double>(shared.steps), 1);
-    RulePreset& preset = presets.emplace_back();
-    preset.name = shared.name;
-    preset.description = shared.description;
-    preset.network.hidden.clear();
-    preset.setting = setting;
-    preset.steps_per_round = kTableStepsPerRound;
-    preset.environments = 16;
-  }
-  return presets;
-}
 
 template <typename Setting>
 Descriptor describe_table(std::string_view name, const Setting& setting) {
@@ -32,7 +13,6 @@ Descriptor describe_table(std::string_view name, const Setting& setting) {
   const double decay_steps = std::min<double>(epsilon.steps, std::numeric_limits<int>::max());
   const char* const needs_discrete = "a table has a column for each Discrete action";
   return {.name = name,
-          .presets = table_presets<Setting>,
           .make_learner = construct_learner<TdLearner, Setting>,
           .needs = {.cut_observations = true, .continued_segments = true},
           .exploration = {.kind = Exploration::kScheduled,

@@ -41,8 +41,6 @@ class TensorLearner {
   virtual void learn() = 0;
   // Gradient steps of a round.
   virtual int updates_due() const = 0;
-  // Bytes that learn() has for the device.
-  virtual std::size_t bytes_sent() const { return 0; }
 
   // Copies to the host, when the device has done what it was given: parameters, and the last update's gradient before
   // clipping. [parameter_count], or as many of the first as `to` holds.

@@ -18,7 +18,6 @@ class TensorPpo final : public TensorRule {
             ResidentRollouts& rollouts);
 
   int updates_due() const override { return plan_.updates(); }
-  std::size_t bytes_sent() const override { return order_.size() * sizeof(int); }
   Diagnostics diagnostics() const override;
 
  protected:

@@ -3,56 +3,10 @@
 #include <stdexcept>
 
 #include "algorithms/descriptor.hpp"
-#include "algorithms/presets/zoo.hpp"
 #include "algorithms/trpo/trpo.hpp"
 
 namespace prl {
 namespace {
-
-struct TrpoEntry {
-  std::string_view name = {};
-  TrpoSetting setting = {};
-  bool normalise = false;
-  int environments = 2;
-  int steps = 1024;       // steps per environment in a round
-  int gsde_interval = 0;  // 0: no gSDE
-};
-
-constexpr TrpoSetting kLocomotion{.cg_steps = 25, .epochs = 20};
-
-// clang-format off
-constexpr std::array kZoo = {
-    TrpoEntry{.name = "CartPole", .setting = {.gae_lambda = 0.98F, .cg_damping = 1e-3F, .epochs = 20, .minibatch = 512},
-              .steps = 512},
-    TrpoEntry{.name = "Pendulum", .setting = {.gamma = 0.9F, .epochs = 15}, .gsde_interval = 4},
-    TrpoEntry{.name = "Acrobot", .normalise = true},
-    TrpoEntry{.name = "MountainCar", .setting = {.epochs = 20}, .normalise = true},
-    // Deviation: the zoo's rounds have 2,048 steps of each environment.
-    TrpoEntry{.name = "MountainCarContinuous", .normalise = true, .gsde_interval = 4},
-    TrpoEntry{.name = "LunarLander", .setting = {.gae_lambda = 0.98F, .cg_damping = 0.01F, .epochs = 15}, .steps = 512},
-    TrpoEntry{.name = "LunarLanderContinuous", .setting = {.epochs = 20}, .normalise = true},
-    TrpoEntry{.name = "HalfCheetah", .setting = {.target_kl = 0.04F, .cg_steps = 25, .epochs = 20}, .normalise = true},
-    TrpoEntry{.name = "Hopper", .setting = kLocomotion, .normalise = true},
-    TrpoEntry{.name = "Walker2d", .setting = kLocomotion, .normalise = true},
-    TrpoEntry{.name = "Ant", .setting = kLocomotion, .normalise = true},
-    TrpoEntry{.name = "BipedalWalker", .setting = kLocomotion, .normalise = true},
-};
-// clang-format on
-
-void apply(const TrpoEntry& entry, RulePreset& preset) {
-  preset.setting = entry.setting;
-  preset.environments = entry.environments;
-  preset.steps_per_round = entry.environments * entry.steps;
-  preset.network.hidden = {64, 64};
-  preset.network.shared_trunk = false;
-  preset.network.normalise_observations = preset.network.normalise_rewards = entry.normalise;
-  preset.network.sde = entry.gsde_interval > 0;
-  preset.network.sde_interval = entry.gsde_interval;
-}
-
-std::vector<RulePreset> presets(std::string_view environment, ActionKind /*actions*/) {
-  return {zoo_preset_from<TrpoEntry>(kZoo, environment, apply)};
-}
 
 void check_minibatches(const RuleSetting& setting, const RoundShape& round) {
   const auto& trpo = std::get<TrpoSetting>(setting);
@@ -87,7 +41,6 @@ std::vector<SettingField> fields_of(TrpoSetting& setting) {
 
 Descriptor describe(const TrpoSetting& /*setting*/) {
   return {.name = "trpo",
-          .presets = presets,
           .make_learner = construct_learner<TrpoLearner, TrpoSetting>,
           .check_round = check_minibatches,
           .fit_network = fit_network,

@@ -1,4 +1,4 @@
-"""The suite's preset `fast` (algorithms/ppo/ppo_presets.cpp), for peers to train with.
+"""The suite's preset `fast` (algorithms/presets/ppo.toml), for peers to train with.
 
 What a library publishes is mostly tuned for few steps, this for few seconds: a peer that had only its own would lose by its
 settings. Names are those of a run's record, to which a test holds the values. Policy and value have a relu network each with

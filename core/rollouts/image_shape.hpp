@@ -32,8 +32,4 @@ struct ImageShape {
   }
 };
 
-// pixels_of() remains for programs written against the second release. The suite reads images through their fields.
-inline const std::uint8_t* pixels_of(const float* row) { return reinterpret_cast<const std::uint8_t*>(row); }
-inline std::uint8_t* pixels_of(float* row) { return reinterpret_cast<std::uint8_t*>(row); }
-
 }  // namespace prl

@@ -73,13 +73,6 @@ struct PpoGradient {
   static constexpr std::size_t kSavedAt = (kWidth + 1) * kWidth;
   static constexpr std::size_t kScratchFloats = kSavedAt + (kRolloutMostLayers - 1) * kWidth * kRows;
 
-  // The released names of those places. The last is in scratch memory.
-  PRL_HOST_DEVICE std::size_t observations_at() const { return 0; }
-  PRL_HOST_DEVICE std::size_t activations_at(std::int32_t /*layer*/) const { return kLayerAt; }
-  PRL_HOST_DEVICE std::size_t delta_at() const { return kLayerAt; }
-  PRL_HOST_DEVICE std::size_t outputs_at() const { return kOutputsAt; }
-  PRL_HOST_DEVICE std::size_t transposed_at() const { return 0; }
-
   template <typename Block>
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void run(Block& block) const {
     block.phase([&](const ThreadIndex& index, Own&) { begin(index); });

@@ -42,10 +42,6 @@ struct NarrowForward {
     return parameters + network.log_std_offset;
   }
 
-  // Nothing needs to be prepared. Programs written against earlier releases call it before the first pass.
-  template <typename Block>
-  PRL_HOST_DEVICE void begin(Block&) const {}
-
   // From own.observation to own.head and own.value, those that the pass has.
   template <typename Block>
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void apply(Block& block, std::int32_t pass) const {

@@ -1,4 +1,4 @@
-"""Reads prl-policy-1 to -7 (runner/io/policy_file.hpp) into named tensors (core/policies/network_layout.hpp)."""
+"""Reads policy files (runner/io/policy_file.hpp) into named tensors (core/policies/network_layout.hpp)."""
 
 from __future__ import annotations
 
@@ -16,10 +16,9 @@ from numpy.typing import NDArray
 from prl.errors import Error
 
 Floats = NDArray[np.float32]
-_FORMATS = ("prl-policy-1", "prl-policy-2", "prl-policy-3", "prl-policy-4")
-_MODULE_FORMAT = "prl-policy-5"
-_RAW_COLUMNS_FORMAT = "prl-policy-6"
-_TABLE_FORMAT = "prl-policy-7"
+# The older formats only lack keys, and a missing key means that its feature is off.
+_FORMATS = tuple(f"prl-policy-{number}" for number in range(1, 9))
+_LONGEST_HEADER = 1 << 22
 
 
 @dataclass(frozen=True)
@@ -166,28 +165,28 @@ def _tensors(header: dict[str, Any], flat: Floats) -> dict[str, Floats]:
 
 
 def _is_known(header: dict[str, Any]) -> bool:
-    if "table_states" in header:
-        return bool(header["format"] == _TABLE_FORMAT)
-    if "network" in header:
-        return bool(header["format"] == (_RAW_COLUMNS_FORMAT if raw_columns_of(header) else _MODULE_FORMAT))
-    return header["format"] in _FORMATS and header["activation"] in ("tanh", "relu")
+    has_layers = "table_states" not in header and "network" not in header
+    return header["format"] in _FORMATS and (not has_layers or header["activation"] in ("tanh", "relu"))
 
 
-def read_policy_file(path: str | os.PathLike[str]) -> PolicyFile:
-    """Reads and checks a policy file, and runs none of the code that it names. Raises Error."""
-    try:
-        line, _, content = Path(path).read_bytes().partition(b"\n")
-    except OSError as error:
-        raise Error(f"{path} cannot be read: {error.strerror}") from None
-    try:
+def _read_parts(path: str | os.PathLike[str]) -> tuple[dict[str, Any], bytes, bytes]:
+    """The header, the parameters and a module's constants. These are read only if the header fits the file's size."""
+    with Path(path).open("rb") as file:
+        line = file.readline(_LONGEST_HEADER)
         header = json.loads(line)
         if not _is_known(header):
             raise Error(f"{path} is no policy that this prl reads: give a file that --save-policy wrote")
         parameter_bytes = 4 * header["parameters"]
         constant_bytes = header["network"]["constant_bytes"] if "network" in header else 0
-        if len(content) != parameter_bytes + constant_bytes:
+        if os.fstat(file.fileno()).st_size != len(line) + parameter_bytes + constant_bytes:
             raise Error(f"{path} is cut short or has extra bytes")
-        parameters, constants = content[:parameter_bytes], content[parameter_bytes:]
+        return header, file.read(parameter_bytes), file.read()
+
+
+def read_policy_file(path: str | os.PathLike[str]) -> PolicyFile:
+    """Reads and checks a policy file, and runs none of the code that it names. Raises Error."""
+    try:
+        header, parameters, constants = _read_parts(path)
         if "checksum" in header and header["checksum"] != _checksum(parameters):
             raise Error(f"{path} is damaged: its checksum does not match")
         if "network" in header and header["network"]["constants_checksum"] != _checksum(constants):
@@ -196,6 +195,10 @@ def read_policy_file(path: str | os.PathLike[str]) -> PolicyFile:
         if not np.isfinite(flat).all():
             raise Error(f"{path} has parameters that are not finite")
         return PolicyFile(header, _tensors(header, flat), flat, constants)
+    except OSError as error:
+        raise Error(f"{path} cannot be read: {error.strerror}") from None
+    except MemoryError:
+        raise Error(f"{path} is larger than this machine's memory: give a smaller policy") from None
     except (ValueError, KeyError, TypeError, AttributeError, IndexError, ArithmeticError, RecursionError):
         raise Error(f"{path} is no policy file: give a file that --save-policy wrote") from None
 

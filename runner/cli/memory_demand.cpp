@@ -1,16 +1,13 @@
 #include "runner/cli/memory_demand.hpp"
 
 #include <fmt/format.h>
-#include <sys/sysinfo.h>
 
 #include <algorithm>
-#include <limits>
 #include <numeric>
 
 #include "algorithms/replay/frame_store.hpp"
 #include "core/process/error_text.hpp"
 #include "core/tabular_transition.hpp"
-#include "parallel/transport/usable_cores.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/process/mpi_job.hpp"
 #include "runner/tabular/tabular_cells.hpp"
@@ -98,13 +95,6 @@ void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
 }
 
 }  // namespace
-
-double memory_bytes() {
-  struct sysinfo machine {};
-  double bytes = std::numeric_limits<double>::infinity();
-  if (sysinfo(&machine) == 0) bytes = static_cast<double>(machine.totalram + machine.totalswap) * machine.mem_unit;
-  return std::min(bytes, control_group_bytes());
-}
 
 void expect_memory(const RunConfiguration& configuration) {
   const RunConfiguration& c = configuration;

@@ -6,9 +6,6 @@
 
 namespace prl {
 
-// The memory that the run may use: the machine's, or less in a container or a scheduler's job.
-double memory_bytes();
-
 // Makes a later out-of-memory error of this thread name that option. Throws std::bad_alloc at once if the option's
 // demand alone exceeds the machine's memory, since the kernel might grant it in parts and kill the run as they fill.
 void expect_memory(const RunConfiguration& configuration);

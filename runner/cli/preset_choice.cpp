@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "algorithms/descriptor.hpp"
-#include "algorithms/presets/default.hpp"
 #include "runner/cli/starting_checkpoint.hpp"
 #include "runner/config/spelling.hpp"
 
@@ -22,12 +21,11 @@ RulePreset preset_named(std::string_view name, const std::vector<RulePreset>& pr
 }
 
 // The preset of the checkpoint that the run starts from, or "" if it has none of this algorithm.
-std::string preset_of_checkpoint(const TrainOptions& options, const std::vector<RulePreset>& presets) {
+std::string preset_of_checkpoint(const TrainOptions& options) {
   std::string name;
   read_starting_checkpoint(options.base.checkpoint, [&](const Json& header) {
     if (header.at("settings").at("/algorithm") != options.algorithm) return;
-    // The first release stored no name. Its default was the first of the presets that follow today's.
-    name = header.value(Json::json_pointer("/options/preset"), std::string(presets.at(1).name));
+    name = header.at("options").value("preset", "");
   });
   return name;
 }
@@ -55,7 +53,10 @@ RulePreset fitted_default(const TrainOptions& options, std::string_view name, co
   RulePreset preset = preset_named(base.empty() ? name : base, presets);
   // Atari's protocol clips the rewards instead, and preset lstm normalises already.
   if (environment.clip_rewards || preset.name == "lstm") return preset;
-  preset = as_default(std::move(preset));
+  preset.name = name == kApexDefaultPreset ? kApexDefaultPreset : kDefaultPreset;  // `name` does not last
+  preset.caveat = {};
+  preset.network.normalise_observations = true;
+  preset.network.normalise_rewards = true;
   if (environment.image) {
     preset.network.normalise_observations = environment.fitted({}).vector_size() > 0;
   }
@@ -78,7 +79,7 @@ bool is_preset_of_library(std::string_view name) {
 RulePreset choose_preset(const TrainOptions& typed, const TrainOptions& options, const EnvironmentInfo& environment) {
   const std::vector<RulePreset> presets = presets_of(options.algorithm, environment.name, environment.action_kind());
   std::string name = typed.base.preset;
-  if (name.empty() && !options.table) name = preset_of_checkpoint(options, presets);
+  if (name.empty() && !options.table) name = preset_of_checkpoint(options);
   if (name.empty()) {
     name = options.base.preset.empty() ? presets.front().name : options.base.preset;
     const bool has_cnn = environment.image && descriptor_of(presets.front().setting).capabilities.images;

@@ -93,18 +93,6 @@ Options defining_options(const Json& settings, const std::string& preset, const 
   return options;
 }
 
-// Files of the first release hold only the part of the mode that the result depends on, as "server --workers 2".
-Json released_mode(const Json& settings) {
-  std::istringstream words("--agreement " + settings.at("/agreement").get<std::string>());
-  Json mode = {{"collect", "processes"}, {"workers", settings.value("/shards", 1)}};
-  for (std::string option, value; words >> option >> value && option.starts_with("--");) {
-    std::replace(option.begin(), option.end(), '-', '_');
-    mode[option.substr(2)] = value;
-  }
-  if (mode.contains("all_reduce")) mode["collect"] = "mpi";
-  return settings.at("/agreement") == "none" ? Json::object() : mode;
-}
-
 void require_same_kind_of_network(const Json& settings, const Options& typed) {
   const Json module = settings.value("/network", Json());
   if (module.is_null() && typed.contains("--network")) {
@@ -155,7 +143,7 @@ std::vector<std::string> resumed_options(const Json& header, const Options& type
                                known_spelling(typed.at("--algorithm"), algorithm_names()) != resumed_algorithm(header);
   if (other_algorithm || typed.contains("--learner-from")) return {};
   const Json& settings = header.at("settings");
-  const Json mode = header.contains("options") ? header.at("options") : released_mode(settings);
+  const Json& mode = header.at("options");
   Options options = defining_options(settings, mode.value("preset", ""), typed);
   const auto describes_the_run = [&options](const auto& given) {
     return given.first == "--collect" || given.first == "--preset" || options.contains(given.first);

@@ -325,7 +325,7 @@ class Translation {
     const double share = *sb3_.exploration_fraction;
     if (!(share >= 0.0 && share <= 1.0)) throw UsageError("--exploration-fraction must be from 0 to 1");
     const double all = options_.rounds ? static_cast<double>(*options_.rounds) * steps
-                                       : static_cast<double>(options_.steps.value_or(kDefaultSteps));
+                                       : static_cast<double>(options_.steps.value_or(preset_.steps));
     set("--exploration-fraction", "epsilon_steps",
         static_cast<int>(std::clamp(std::round(share * all), 1.0, static_cast<double>(kLargestCount))));
   }

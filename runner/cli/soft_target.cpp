@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "runner/cli/preset_choice.hpp"
+#include "runner/cli/starting_checkpoint.hpp"
 #include "runner/cli/stored_settings.hpp"
 
 namespace prl {
@@ -27,8 +28,9 @@ void settle_soft_target(const RulePreset& preset, TrainOptions& options, std::ve
   if (!tau || !(*tau >= 0.0F && *tau < 1.0F)) return;
   const CheckpointSetting& checkpoint = options.base.checkpoint;
   const bool resumes = keeps_stored_settings(checkpoint);
-  // A release without soft targets left --tau out, and stored none.
-  if (resumes && !stored_setting(checkpoint, "tau")) {
+  bool ignores_tau = false;
+  read_starting_checkpoint(checkpoint, [&](const Json& header) { ignores_tau = header.value("ignores_tau", false); });
+  if (resumes && ignores_tau) {
     tau = 1.0F;
     warnings.push_back(kept_setting_warning("tau", *tau));
     return;

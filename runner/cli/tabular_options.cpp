@@ -26,7 +26,7 @@ void add_run_options(CLI::App& command, TabularOptions& o) {
   add_value(command, "--algorithm", o.algorithm, "NAME", "q-learning or sarsa");
   add_value(command, "--env", o.base.environment, "NAME", "a table of prl list; gym:ID; py:FILE:CALLABLE");
   add_value(command, "--preset", o.base.preset, "NAME", table_preset_help(kDefaultOfAgents))->default_str("");
-  add_value(command, "--steps", o.steps.given(), kCount, "steps or sampled transitions of all workers [the preset's]");
+  add_value(command, "--steps", o.steps, kCount, "steps or sampled transitions of all workers [the preset's]");
 }
 
 void add_mode_options(CLI::App& command, TabularOptions& o) {
@@ -67,9 +67,9 @@ void add_update_options(CLI::App& command, TabularOptions& o) {
   TabularAgentSetting& setting = o.base.setting;
   command.option_defaults()->group("Algorithm");
   add_value(command, "--gamma", setting.gamma, kReal, "discount, below 1");
-  add_value(command, "--step-size", o.step_size.given(), "SCHEDULE",
+  add_value(command, "--step-size", o.step_size, "SCHEDULE",
             "a constant, power:W (1/n^W by visits n), vanishing (power:2) or lingering (power:0.4)");
-  add_value(command, "--epsilon", o.epsilon.given(), "SCHEDULE", "a constant; linear:A:B:P% or total:A:B:STEPS by the run's steps; linear:A:B:STEPS by one agent's");
+  add_value(command, "--epsilon", o.epsilon, "SCHEDULE", "a constant; linear:A:B:P% or total:A:B:STEPS by the run's steps; linear:A:B:STEPS by one agent's");
   add_value(command, "--subsets", setting.subsets, kCount,
             "split the actions into N subsets, and take an update's maximum only within the action's subset; 1 is "
             "Q-learning");
@@ -110,16 +110,6 @@ void check_subsets(const TabularConfiguration& c) {
   }
 }
 
-// Whether the run resumes a checkpoint of the first releases, which had only the settings of preset basic.
-bool predates_presets(const std::filesystem::path& resume) {
-  if (resume.empty()) return false;
-  bool has_preset = false;
-  CheckpointFile("--resume", resume).read_header([&has_preset](const Json& header) {
-    has_preset = header.contains(Json::json_pointer("/options/preset"));
-  });
-  return !has_preset;
-}
-
 }  // namespace
 
 std::string table_preset_help(const TablePreset& usual) {
@@ -154,7 +144,6 @@ void add_tabular_options(CLI::App& command, TabularOptions& options) {
 
 TabularConfiguration configure(const TabularOptions& options) {
   TabularConfiguration c = options.base;
-  if (c.preset == kDefaultOfAgents.name && predates_presets(c.checkpoint.resume)) c.preset = kBasicTable.name;
   const TablePreset& preset = table_preset(c.preset);
   const long steps = options.steps.value_or(preset.steps);
   if (steps < 1 || steps > kMostTableSteps) {

@@ -7,7 +7,6 @@
 #include <string_view>
 
 #include "algorithms/tabular/table_presets.hpp"
-#include "runner/cli/optional_with_default.hpp"
 #include "runner/cli/progress.hpp"
 #include "runner/tabular/tabular_configuration.hpp"
 
@@ -17,15 +16,11 @@ class App;
 
 namespace prl {
 
-inline constexpr long kPlainTableSteps = kDefaultOfAgents.steps;
-inline constexpr std::string_view kPlainStepSize = kDefaultOfAgents.step_size;
-inline constexpr std::string_view kPlainEpsilon = kDefaultOfAgents.epsilon;
-
 // As given. An empty optional leaves the preset's, the environment's or the combination's own value.
 struct TabularOptions {
   TabularConfiguration base;
   std::string algorithm = "q-learning";
-  OptionalWithDefault<long, kPlainTableSteps> steps = {};
+  std::optional<long> steps = {};
   long look_every = 10000;
   std::optional<CollectMode> collect;
   std::optional<int> local_updates;
@@ -34,8 +29,8 @@ struct TabularOptions {
   std::optional<double> merge_rate;
   std::optional<int> agents;
   std::optional<int> episode_limit;
-  OptionalWithDefault<std::string, kPlainStepSize> step_size = {};
-  OptionalWithDefault<std::string, kPlainEpsilon> epsilon = {};
+  std::optional<std::string> step_size = {};
+  std::optional<std::string> epsilon = {};
   std::string step_cost = "none";
 
   std::string config_file;

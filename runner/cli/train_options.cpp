@@ -246,9 +246,7 @@ void set_length(const TrainOptions& options, RulePreset preset, const Environmen
     require_length("--rounds", *options.rounds, kMostSteps / c.steps_per_round);
     c.rounds = *options.rounds;
   } else {
-    long usual = options.table ? kDefaultTableSteps : kDefaultSteps;
-    if (is_default_preset(c.preset)) usual = default_steps(c.rule, info.name);
-    const long all = options.steps.value_or(usual);
+    const long all = options.steps.value_or(preset.steps);
     require_length("--steps", all, kMostSteps);
     c.rounds = (all - 1) / c.steps_per_round + 1;
     if (c.episodes_per_round() > 0 && !resumes_counted_rounds(c)) set_step_budget(all, c);

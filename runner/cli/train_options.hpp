@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "algorithms/presets/default.hpp"
 #include "algorithms/tabular/table_presets.hpp"
 #include "envs/registry.hpp"
 #include "runner/cli/cleanrl_options.hpp"
@@ -22,8 +21,6 @@ class App;
 }
 
 namespace prl {
-
-inline constexpr long kDefaultTableSteps = kDefaultOfRollouts.steps;
 
 // As given. An empty optional leaves the preset's value.
 struct TrainOptions {

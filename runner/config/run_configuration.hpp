@@ -189,11 +189,10 @@ struct RunConfiguration {
   // Counted rounds after which the run ends.
   long rounds_to_run() const { return checkpoint.stop_after > 0 ? checkpoint.stop_after : rounds; }
   double merge_rate_or_mean() const { return merge_rate.value_or(1.0 / workers); }
-  // Questions about the mode, for the table of modes and for programs of earlier releases. Other code reads mode_of().
+  // Questions about the mode for the table of modes. Other code reads mode_of().
   bool learns_from_parts() const { return free_running() || meets_on_parameters(); }
   bool meets_on_parameters() const { return agreement == Agreement::kServer || gossips(); }
   bool gossips() const { return agreement == Agreement::kGossip; }
-  bool has_one_worker() const { return mode_of(*this).one_worker; }
   bool needs_gpu() const { return mode_of(*this).needs_gpu; }
   bool free_running() const { return schedule == Schedule::kFreeRunning; }
   bool in_rotation() const { return order == ExchangeOrder::kRoundRobin; }

@@ -121,19 +121,17 @@ Json options_json(const RunConfiguration& c) {
 
 Json header_of(const RunConfiguration& c, const RunStart& reached) {
   const EnvironmentInfo info = environment_of(c).info();
-  Json settings = defining_settings(c);
-  // The command of such a run may have a --tau that was left out, and the next restart must accept it too.
-  if (c.checkpoint.resumed && c.checkpoint.resumed->predates_soft_target() && c.checkpoint.learner_from.empty()) {
-    settings.erase("/hyperparameters/tau");
-    settings.erase("/hyperparameters/polyak_steps");
-  }
-  return {{"settings", settings},
-          {"observation_parts", info.observation_parts},
-          {"action_space", info.action_space},
-          {"options", options_json(c)},
-          {"reached", fmt::format("round {}", reached.rounds_done)},
-          {"rounds_done", reached.rounds_done},
-          {"measured", progress_json(reached.so_far)}};
+  Json header = {{"settings", defining_settings(c)},
+                 {"observation_parts", info.observation_parts},
+                 {"action_space", info.action_space},
+                 {"options", options_json(c)},
+                 {"reached", fmt::format("round {}", reached.rounds_done)},
+                 {"rounds_done", reached.rounds_done},
+                 {"measured", progress_json(reached.so_far)}};
+  // The next restart repeats the same command.
+  const bool has_own_learner = c.checkpoint.resumed && c.checkpoint.learner_from.empty();
+  if (has_own_learner && c.checkpoint.resumed->ignores_tau()) header["ignores_tau"] = true;
+  return header;
 }
 
 void write_with_module(const std::filesystem::path& path, const RunConfiguration& c, Json header, RunState& state) {
@@ -151,7 +149,7 @@ bool may_differ(const std::string& name, CheckpointUse use, const RunConfigurati
 }
 
 std::vector<std::string> arguments_in(const Json& header, const char* key) {
-  return header.value("options", Json::object()).value(key, std::vector<std::string>());
+  return header.at("options").value(key, std::vector<std::string>());
 }
 
 // A secret or a folder may have changed, since the file does not hold it.
@@ -206,7 +204,7 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(opt
   file_.read_header([&](const Json& header) {
     const Json& settings = header.at("settings");
     extended = settings.value("/steps", 0L) < c.steps();
-    predates_soft_target_ = !settings.contains("/hyperparameters/tau");
+    ignores_tau_ = header.value("ignores_tau", false);
     same_source = has_callable(settings.value("/environment", Json()), c.environment);
     same_module = has_callable(settings.value("/network", Json()), c.module.name);
     const std::vector<std::string> of_environment = arguments_in(header, "environment_arguments");
@@ -224,7 +222,7 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(opt
   file_.check_settings(defining_settings(c), [&](const std::string& name) {
     if (same_module && name == "/network") return true;
     if ((same_arguments && name == "/env_arg") || (same_module_arguments && name == "/network_arg")) return true;
-    if (predates_soft_target_ && (name.ends_with("/tau") || name.ends_with("/polyak_steps"))) return true;
+    if (ignores_tau_ && (name.ends_with("/tau") || name.ends_with("/polyak_steps"))) return true;
     return (extended && name == "/steps") || (same_source && name == "/environment") || may_differ(name, use, c);
   });
   file_.read_header([this](const Json& header) {

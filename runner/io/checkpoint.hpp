@@ -55,8 +55,8 @@ class Checkpoint {
   void restore(const RunState& state) const;
   // Then restore() leaves all else as it is.
   bool parameters_only() const { return parameters_only_; }
-  // Whether the run began in a release whose DQN had no tau.
-  bool predates_soft_target() const { return predates_soft_target_; }
+  // Whether the run was trained without the --tau of its command (migrate.cpp).
+  bool ignores_tau() const { return ignores_tau_; }
   // Overwrites the parameters and what the optimiser keeps of its gradients; rounds and episodes stay the run's own.
   // Throws UsageError if they are of another network or optimiser.
   void hand_over_learner(RoundRunner& rounds) const;
@@ -68,7 +68,7 @@ class Checkpoint {
   CheckpointFile file_;
   RunStart reached_;
   bool parameters_only_ = false;
-  bool predates_soft_target_ = false;
+  bool ignores_tau_ = false;
   std::shared_ptr<const EnvironmentStates> environments_;
 };
 

@@ -4,31 +4,26 @@
 
 #include <algorithm>
 #include <bit>
-#include <charconv>
 #include <cstring>
 #include <fstream>
 #include <span>
+#include <sstream>
 #include <stdexcept>
 #include <system_error>
 #include <utility>
 #include <vector>
 
+#include "core/numerics/digest.hpp"
 #include "runner/io/atomic_file.hpp"
+#include "runner/io/migrate.hpp"
 
 namespace prl {
 namespace {
 
 static_assert(std::endian::native == std::endian::little, "checkpoints are little-endian");
 
-constexpr std::string_view kFormat = "prl-checkpoint-3";
-constexpr std::string_view kFormatWithModule = "prl-checkpoint-4";
-constexpr std::string_view kFormatWithRawColumns = "prl-checkpoint-5";
-constexpr std::string_view kAnyFormat = kFormat.substr(0, kFormat.size() - 1);
-
-std::string_view checkpoint_format_of(const Json& header) {
-  if (!header.contains("network")) return kFormat;
-  return header.at("network").value("raw_columns", Json()).empty() ? kFormatWithModule : kFormatWithRawColumns;
-}
+constexpr std::size_t kLongestFirstLine = 128;
+constexpr std::size_t kLargestCheckpointHeader = 1 << 28;
 
 std::string_view text_of(std::span<const std::byte> bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
@@ -108,17 +103,6 @@ std::string value_in_words(const Json& value) { return value.is_null() ? "none" 
 
 }  // namespace
 
-std::string digest_of_bytes(std::span<const std::string_view> parts) {
-  std::uint64_t hash = 0xcbf29ce484222325ULL;
-  for (const std::string_view part : parts) {
-    for (const char byte : part) {
-      hash ^= static_cast<unsigned char>(byte);
-      hash *= 0x100000001b3ULL;
-    }
-  }
-  return fmt::format("{:016x}", hash);
-}
-
 void write_checkpoint(const std::filesystem::path& path, Json header, const RunState& state) {
   const std::vector<WrittenItem> items = items_of(state);
   header["items"] = Json::array();
@@ -126,8 +110,7 @@ void write_checkpoint(const std::filesystem::path& path, Json header, const RunS
   const std::string header_text = header.dump();
   std::vector<std::string_view> parts = {"", header_text};
   for (const WrittenItem& item : items) parts.insert(parts.end(), item.parts.begin(), item.parts.end());
-  const std::string_view format = checkpoint_format_of(header);
-  const std::string line = fmt::format("{} {} {}\n", format, header_text.size(), digest_of_bytes(parts));
+  const std::string line = fmt::format("{} {} {}\n", kCheckpointFormat, header_text.size(), digest_of_bytes(parts));
   parts.front() = line;
   write_file_atomically(path, parts);
 }
@@ -155,55 +138,60 @@ CheckpointFile::CheckpointFile(const std::string& option, const std::filesystem:
     : source_(fmt::format("{} {}", option, path.string())) {
   std::error_code error;
   const bool ordinary = std::filesystem::is_regular_file(path, error);
-  std::ifstream file(path, std::ios::binary | std::ios::ate);
-  if (!ordinary || !file) refuse("cannot be read");
-  content_.resize(static_cast<std::size_t>(file.tellg()));
+  std::ifstream file;
+  if (ordinary) file.open(path, std::ios::binary | std::ios::ate);
+  if (!file.is_open()) refuse("cannot be read");
+  const auto file_bytes = static_cast<std::size_t>(file.tellg());
   file.seekg(0);
-  if (!file.read(content_.data(), static_cast<std::streamsize>(content_.size()))) refuse("cannot be read");
-  std::size_t next = 0;
-  const std::size_t header_bytes = read_first_line(next);
-  if (header_bytes > content_.size() - next) refuse("contradicts itself about its size");
-  const auto read_items = [&](const Json& header) {
-    for (const Json& item : header.at("items")) {
-      const auto stored = item.at(2).get<std::size_t>();
-      if (stored > content_.size() - next) refuse("contradicts itself about its size");
-      items_[item.at(0).get<std::string>()] = {item.at(1).get<std::size_t>(),
-                                               std::string_view(content_).substr(next, stored)};
-      next += stored;
-    }
-  };
+
+  read_more(file, std::min(file_bytes, kLongestFirstLine));
+  const std::size_t line_end = content_.find('\n');
+  if (!content_.starts_with("prl-checkpoint-") || line_end == std::string::npos) refuse("is no checkpoint");
+  std::string format;
+  std::size_t header_bytes = 0;
+  std::string digest;
+  std::istringstream(content_.substr(0, line_end)) >> format >> header_bytes >> digest;
+  if (!is_checkpoint_format(format)) refuse("is of another version of prl");
+  const std::size_t body_begin = line_end + 1;
+  if (header_bytes > file_bytes - body_begin) refuse("is damaged or cut short");
+  if (header_bytes > kLargestCheckpointHeader) refuse("has a header of more than 256 MiB");
+
+  std::size_t end = body_begin + header_bytes;
+  if (end > content_.size()) read_more(file, end - content_.size());
   // Copying and printing JSON recurse.
   const auto shallow = [this](int depth, Json::parse_event_t, const Json&) {
     if (depth > 32) refuse("is nested too deeply");
     return true;
   };
-  header_ = Json::parse(std::string_view(content_).substr(next, header_bytes), shallow, false);
-  next += header_bytes;
-  read_header(read_items);
-  if (next != content_.size()) refuse("contradicts itself about its size");
+  header_ = Json::parse(std::string_view(content_).substr(body_begin, header_bytes), shallow, false);
+  if (!header_.contains("items")) refuse("is damaged or cut short");
+  read_header([&](const Json& header) {
+    for (const Json& item : header.at("items")) {
+      const auto stored = item.at(2).get<std::size_t>();
+      if (stored > file_bytes - end) refuse("is damaged or cut short");
+      items_[item.at(0).get<std::string>()] = {item.at(1).get<std::size_t>(), end, stored};
+      end += stored;
+    }
+  });
+  if (end != file_bytes) refuse("is damaged or cut short");
+  if (static_cast<double>(file_bytes) > memory_bytes()) refuse("is larger than this machine's memory");
+
+  read_more(file, file_bytes - content_.size());
+  const std::string_view body = std::string_view(content_).substr(body_begin);
+  if (digest != digest_of_bytes({&body, 1})) refuse("is damaged or cut short");
+  try {
+    read_header([&](const Json&) { migrate_checkpoint(format, header_); });
+  } catch (const std::invalid_argument&) {
+    refuse("is of another version of prl");
+  }
   // A resumed run may save itself under another name, and would then never clean up beside this one.
   remove_abandoned_parts(path);
 }
 
-// The header's bytes; where the line ends, in `end`.
-std::size_t CheckpointFile::read_first_line(std::size_t& end) const {
-  const std::string_view content = content_;
-  end = content.find('\n');
-  if (!content.starts_with(kAnyFormat) || end == std::string_view::npos) refuse("is no checkpoint");
-  if (!content.starts_with(kFormat) && !content.starts_with(kFormatWithModule) &&
-      !content.starts_with(kFormatWithRawColumns)) {
-    refuse("is of another version of prl");
-  }
-  const std::string_view line = content.substr(0, end);
-  ++end;
-  std::size_t bytes = 0;
-  const char* number = line.data() + kFormat.size() + 1;
-  const auto [after, error] = std::from_chars(number, line.data() + line.size(), bytes);
-  const bool whole = error == std::errc{} && after < line.data() + line.size();
-  const std::string_view digest = whole ? line.substr(static_cast<std::size_t>(after + 1 - line.data())) : "";
-  const std::string_view body = content.substr(end);
-  if (digest != digest_of_bytes({&body, 1})) refuse("is damaged or cut short");
-  return bytes;
+void CheckpointFile::read_more(std::istream& file, std::size_t bytes) {
+  const std::size_t begin = content_.size();
+  content_.resize(begin + bytes);
+  if (!file.read(content_.data() + begin, static_cast<std::streamsize>(bytes))) refuse("cannot be read");
 }
 
 void CheckpointFile::copy_to(const std::filesystem::path& path) const { write_file_atomically(path, content_); }
@@ -254,7 +242,7 @@ void CheckpointFile::restore(const RunState& state) const {
 void CheckpointFile::restore(const RunState::Piece& piece) const {
   const auto found = items_.find(piece.name);
   if (found == items_.end() || found->second.whole != piece.whole) refuse("is of another version of prl");
-  const std::string_view stored = found->second.stored;
+  const std::string_view stored = std::string_view(content_).substr(found->second.begin, found->second.stored);
   const std::string_view from = stored.substr(std::min(piece.offset, stored.size()), piece.bytes.size());
   if (!from.empty()) std::memcpy(piece.bytes.data(), from.data(), from.size());
   std::fill(piece.bytes.begin() + static_cast<std::ptrdiff_t>(from.size()), piece.bytes.end(), std::byte{0});

@@ -1,15 +1,15 @@
 // The file that keeps a run, whatever it learns: a header, and named items of bytes (core/run_state.hpp).
 //
-// It is one line "prl-checkpoint-3 HEADER_BYTES DIGEST", a header of JSON, then the items' bytes, in order, each without the
+// It is one line "FORMAT HEADER_BYTES DIGEST", a header of JSON, then the items' bytes, in order, each without the
 // zeros that it ends with: a replay takes the room of what is in it. DIGEST is of all bytes after the line. Numbers are
 // little-endian. Of the header this file knows "settings", what defines the run's bits, "reached", after what the run goes
-// on, in words, and "items", names and sizes. A header with a user's module as "network" (stored_module.hpp) makes it
-// prl-checkpoint-4, which is otherwise the same. With raw columns, which an older reader would normalise, it is prl-checkpoint-5.
+// on, in words, and "items", names and sizes. migrate.hpp names the format, and reads the older ones.
 #pragma once
 
 #include <cstddef>
 #include <filesystem>
 #include <functional>
+#include <iosfwd>
 #include <map>
 #include <span>
 #include <string>
@@ -42,6 +42,7 @@ class CheckpointWatch {
 class CheckpointFile {
  public:
   // `option` has named the file. Throws UsageError where it cannot be read, is damaged or of another format.
+  // The items are read only if the header accounts for the file's size, and the memory can hold them.
   CheckpointFile(const std::string& option, const std::filesystem::path& path);
   CheckpointFile(const CheckpointFile&) = delete;
   CheckpointFile& operator=(const CheckpointFile&) = delete;
@@ -65,18 +66,16 @@ class CheckpointFile {
  private:
   struct Item {
     std::size_t whole = 0;
-    std::string_view stored;  // in content_; zeros follow
+    std::size_t begin = 0;   // in content_
+    std::size_t stored = 0;  // zeros follow
   };
 
-  std::size_t read_first_line(std::size_t& end) const;
+  void read_more(std::istream& file, std::size_t bytes);
 
   std::string source_;
   std::string content_;
   Json header_;
   std::map<std::string, Item> items_;
 };
-
-// The 64-bit FNV-1a hash of the parts' bytes, as 16 hexadecimal digits.
-std::string digest_of_bytes(std::span<const std::string_view> parts);
 
 }  // namespace prl

@@ -1,12 +1,15 @@
 #include "runner/io/machine.hpp"
 
 #include <fmt/format.h>
+#include <sys/sysinfo.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <charconv>
 #include <cstdlib>
 #include <fstream>
+#include <limits>
 #include <string_view>
 
 #include "parallel/transport/usable_cores.hpp"
@@ -58,6 +61,13 @@ int assumed_cores() {
     throw UsageError(fmt::format("PRL_ASSUME_CORES must be a number from 1 to {}, not '{}'", CPU_SETSIZE, text));
   }
   return cores;
+}
+
+double memory_bytes() {
+  struct sysinfo machine {};
+  double bytes = std::numeric_limits<double>::infinity();
+  if (sysinfo(&machine) == 0) bytes = static_cast<double>(machine.totalram + machine.totalswap) * machine.mem_unit;
+  return std::min(bytes, control_group_bytes());
 }
 
 Machine describe_machine() {

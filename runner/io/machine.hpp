@@ -28,6 +28,9 @@ struct Machine {
 // The cores that PRL_ASSUME_CORES names, for trying plans and reports of a larger machine; otherwise 0. Throws UsageError.
 int assumed_cores();
 
+// The memory that a run may use: the machine's, or less in a container or a scheduler's job.
+double memory_bytes();
+
 Machine describe_machine();
 
 }  // namespace prl

@@ -23,10 +23,9 @@ Json point_json(const CurvePoint& point) {
   return json;
 }
 
-CurvePoint point_from(const Json& json, long round_before) {
+CurvePoint point_from(const Json& json) {
   CurvePoint point;
-  // Released checkpoints have a point for every round, and do not number them.
-  point.round = json.size() > 7 ? json.at(7).get<long>() : round_before + 1;
+  point.round = json.at(7).get<long>();
   point.steps = json.at(0).get<long>();
   point.seconds = json.at(1).get<double>();
   point.training_episodes = json.at(2).get<long>();
@@ -102,16 +101,12 @@ Json progress_json(const TrainingResult& result) {
 
 TrainingResult progress_from(const Json& json) {
   TrainingResult result;
-  result.diagnostics = DiagnosticsLog(json.value("diagnostics", Json::array()));
+  result.diagnostics = DiagnosticsLog(json.at("diagnostics"));
   for (const Json& round : json.at("rounds")) {
     result.rounds.push_back({round.at(0).get<double>(), round.at(1).get<double>(), round.at(2).get<double>()});
   }
-  for (const Json& point : json.at("curve")) {
-    result.curve.push_back(point_from(point, static_cast<long>(result.curve.size())));
-  }
-  const bool has_disagreement =
-      std::ranges::any_of(result.curve, [](const CurvePoint& point) { return point.members.has_value(); });
-  result.disagreement_includes_statistics = json.value("disagreement_includes_statistics", has_disagreement);
+  for (const Json& point : json.at("curve")) result.curve.push_back(point_from(point));
+  result.disagreement_includes_statistics = json.at("disagreement_includes_statistics").get<bool>();
   result.rounds.resize(result.curve.size());
   for (const Json& lag : json.at("lags")) result.lags[lag.at(0).get<long>()] = lag.at(1).get<long>();
   for (const Json& worker : json.value("lag_bound", Json::array())) {

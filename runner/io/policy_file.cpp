@@ -14,6 +14,8 @@
 
 #include "runner/config/run_configuration.hpp"
 #include "runner/io/atomic_file.hpp"
+#include "runner/io/machine.hpp"
+#include "runner/io/migrate.hpp"
 #include "runner/io/redaction.hpp"
 #include "runner/io/stored_module.hpp"
 #include "runner/loop/training_run.hpp"
@@ -23,23 +25,16 @@ namespace {
 
 static_assert(std::endian::native == std::endian::little, "policy files are little-endian");
 
-constexpr const char* kPolicyFormat = "prl-policy-1";
-constexpr const char* kExtendedFormat = "prl-policy-2";
-constexpr const char* kTypedFormat = "prl-policy-3";
-constexpr const char* kBranchedFormat = "prl-policy-4";
-constexpr const char* kModuleFormat = "prl-policy-5";
-constexpr const char* kRawColumnsFormat = "prl-policy-6";
-constexpr const char* kTableFormat = "prl-policy-7";
 constexpr std::size_t kLongestHeader = 1 << 22;
 
 [[noreturn]] void refuse(const std::filesystem::path& path, const std::string& why) {
   throw UsageError(fmt::format("{} {}: give a file that 'prl train --save-policy' wrote", path.string(), why));
 }
 
-void read_layers(const nlohmann::json& json, NetworkSpec& network) {
+void read_layers(const Json& json, NetworkSpec& network) {
   network.hidden = json.at("hidden").get<std::vector<int>>();
-  network.policy_hidden = json.value("policy_hidden", std::vector<int>());
-  network.value_hidden = json.value("value_hidden", std::vector<int>());
+  network.policy_hidden = json.at("policy_hidden").get<std::vector<int>>();
+  network.value_hidden = json.at("value_hidden").get<std::vector<int>>();
   const auto trunk = json.at("trunk").get<std::string>();
   const auto activation = json.at("activation").get<std::string>();
   if ((trunk != "shared" && trunk != "separate") || (activation != "tanh" && activation != "relu")) {
@@ -50,8 +45,8 @@ void read_layers(const nlohmann::json& json, NetworkSpec& network) {
 }
 
 // The constants are the file's last bytes.
-std::shared_ptr<const NetworkModule> read_module(const std::filesystem::path& path, const nlohmann::json& network) {
-  ModuleDescription module = stored_module_from(network);
+std::shared_ptr<const NetworkModule> read_module(const std::filesystem::path& path, const Json& network) {
+  ModuleDescription module = stored_module_from(nlohmann::json(network));
   const auto bytes = network.at("constant_bytes").get<std::size_t>();
   const std::uintmax_t file_bytes = std::filesystem::file_size(path);
   if (bytes > file_bytes || module.parameter_count > file_bytes) refuse(path, "is cut short");
@@ -63,7 +58,7 @@ std::shared_ptr<const NetworkModule> read_module(const std::filesystem::path& pa
   return std::make_shared<NetworkModule>(std::move(module));
 }
 
-NetworkSpec network_from(const std::filesystem::path& path, const nlohmann::json& json) {
+NetworkSpec network_from(const std::filesystem::path& path, const Json& json) {
   NetworkSpec network;
   network.observation_size = json.at("observation_size").get<int>();
   network.head_size = json.at("head_size").get<int>();
@@ -77,9 +72,9 @@ NetworkSpec network_from(const std::filesystem::path& path, const nlohmann::json
   } else {
     read_layers(json, network);
   }
-  network.normalise_observations = json.value("normalise_observations", false);
-  network.normalise_rewards = json.value("normalise_rewards", false);
-  network.action_counts = json.value("action_counts", std::vector<int>());
+  network.normalise_observations = json.at("normalise_observations").get<bool>();
+  network.normalise_rewards = json.at("normalise_rewards").get<bool>();
+  network.action_counts = json.at("action_counts").get<std::vector<int>>();
   if (!network.action_counts.empty()) network.action_kind = ActionKind::kMultiDiscrete;
   network.sde = json.value("sde", false);
   network.squashed = json.contains("action_low");  // which implies critics in place of a value network
@@ -89,27 +84,13 @@ NetworkSpec network_from(const std::filesystem::path& path, const nlohmann::json
   network.central_critic = json.value("central_critic", false);
   network.image = {json.value("image_shape", std::vector<int>()), json.value("channels_last", false)};
   network.image.nested = json.contains("further_images");
-  for (const nlohmann::json& image : json.value("further_images", nlohmann::json::array())) {
+  for (const Json& image : json.value("further_images", Json::array())) {
     network.further_images.push_back(
         {image.at("image_shape").get<std::vector<int>>(), image.at("channels_last").get<bool>(), 1, true});
   }
   network.masked = json.value("masked", false);
   network.recurrent = json.contains("recurrent");
   return network;
-}
-
-const char* format_with(const NetworkModule& module) {
-  return module.description().raw_columns.empty() ? kModuleFormat : kRawColumnsFormat;
-}
-
-bool needs_fourth_format(const NetworkSpec& network) {
-  return !network.policy_hidden.empty() || !network.value_hidden.empty();
-}
-
-bool needs_third_format(const Policy& policy) {
-  const NetworkSpec& network = policy.network;
-  return policy.rescaled_actions || network.masked || network.recurrent || network.image.nested ||
-         !policy.ignored_keys.empty();
 }
 
 }  // namespace
@@ -119,36 +100,27 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
   if (network.squashed == network.has_value_network()) {
     throw std::runtime_error("no policy format stores a squashed policy without critics, or critics without one");
   }
-  nlohmann::ordered_json header = {{"format", kPolicyFormat},
-                                   {"environment", redacted(policy.environment)},
-                                   {"observation_size", network.observation_size},
-                                   {"head_size", network.head_size},
-                                   {"discrete", network.action_kind != ActionKind::kContinuous},
-                                   {"hidden", network.hidden},
-                                   {"trunk", network.shared_trunk ? "shared" : "separate"},
-                                   {"activation", network.activation == Activation::kTanh ? "tanh" : "relu"},
-                                   {"action_values", policy.action_values},
-                                   {"parameters", policy.parameters.size()},
-                                   {"checksum", digest_of(policy.parameters)}};
-  if (network.normalise_observations || network.normalise_rewards || !network.action_counts.empty() || network.sde ||
-      network.squashed || network.agents > 0 || network.image || needs_third_format(policy) ||
-      network.module != nullptr) {
-    header["format"] = needs_third_format(policy) ? kTypedFormat : kExtendedFormat;
-    header["normalise_observations"] = network.normalise_observations;
-    header["normalise_rewards"] = network.normalise_rewards;
-    header["action_counts"] = network.action_counts;
-  }
-  if (needs_fourth_format(network)) {
-    header.update(
-        {{"format", kBranchedFormat}, {"policy_hidden", network.policy_hidden}, {"value_hidden", network.value_hidden}});
-  }
+  Json header = {{"format", kPolicyFormat},
+                 {"environment", redacted(policy.environment)},
+                 {"observation_size", network.observation_size},
+                 {"head_size", network.head_size},
+                 {"discrete", network.action_kind != ActionKind::kContinuous},
+                 {"action_counts", network.action_counts},
+                 {"action_values", policy.action_values},
+                 {"normalise_observations", network.normalise_observations},
+                 {"normalise_rewards", network.normalise_rewards},
+                 {"parameters", policy.parameters.size()},
+                 {"checksum", digest_of(policy.parameters)}};
   if (network.module != nullptr) {
-    header.update({{"format", format_with(*network.module)},
-                   {"network", stored_module_json(network.module->description())}});
-  }
-  if (network.is_table()) header.update({{"format", kTableFormat}, {"table_states", network.table_states}});
-  if (network.module != nullptr || network.is_table()) {
-    for (const char* const of_layers : {"hidden", "trunk", "activation"}) header.erase(of_layers);
+    header["network"] = stored_module_json(network.module->description());
+  } else if (network.is_table()) {
+    header["table_states"] = network.table_states;
+  } else {
+    header.update({{"hidden", network.hidden},
+                   {"policy_hidden", network.policy_hidden},
+                   {"value_hidden", network.value_hidden},
+                   {"trunk", network.shared_trunk ? "shared" : "separate"},
+                   {"activation", network.activation == Activation::kTanh ? "tanh" : "relu"}});
   }
   if (network.sde) header["sde"] = true;
   if (network.squashed) header.update({{"action_low", network.action_low}, {"action_high", network.action_high}});
@@ -163,7 +135,7 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
     }
     if (network.image.nested) {
       header.update({{"convolutions_of_image", layout.convolutions_of_image},
-                     {"further_images", nlohmann::ordered_json::array()}});
+                     {"further_images", Json::array()}});
     }
     for (const ImageShape& image : network.further_images) {
       header["further_images"].push_back({{"image_shape", image.shape}, {"channels_last", image.channels_last}});
@@ -172,11 +144,11 @@ void save_policy(const std::filesystem::path& path, const Policy& policy) {
   if (network.masked) header["masked"] = true;
   if (network.recurrent) header["recurrent"] = "lstm";
   if (!policy.observation_parts.empty())
-    header["observation_parts"] = nlohmann::ordered_json::parse(policy.observation_parts);
+    header["observation_parts"] = Json::parse(policy.observation_parts);
   if (!policy.ignored_keys.empty()) header["ignored_keys"] = policy.ignored_keys;
   if (!policy.environment_arguments.empty()) header["environment_arguments"] = redacted(policy.environment_arguments);
   if (policy.max_episode_steps > 0) header["max_episode_steps"] = policy.max_episode_steps;
-  if (!policy.action_space.empty()) header["action_space"] = nlohmann::ordered_json::parse(policy.action_space);
+  if (!policy.action_space.empty()) header["action_space"] = Json::parse(policy.action_space);
   if (policy.rescaled_actions) header["rescaled_actions"] = true;
   if (policy.evaluation_instances > 0) header["evaluation_instances"] = policy.evaluation_instances;
   if (policy.free_worker_index > 0) header["free_worker_index"] = policy.free_worker_index;
@@ -195,6 +167,8 @@ Policy load_policy(const std::filesystem::path& path) {
   const bool ordinary = std::filesystem::is_regular_file(path, error);
   std::ifstream file(path, std::ios::binary);
   if (!ordinary || !file) refuse(path, "cannot be read");
+  const auto file_bytes = static_cast<double>(std::filesystem::file_size(path, error));
+  if (file_bytes > memory_bytes()) refuse(path, "is larger than this machine's memory");
   std::string line(kLongestHeader, '\0');
   // A foreign file may be one line of any length.
   if (!file.getline(line.data(), static_cast<std::streamsize>(line.size()))) refuse(path, "is no policy file");
@@ -204,25 +178,21 @@ Policy load_policy(const std::filesystem::path& path) {
   std::string checksum;
   try {
     // Printing JSON recurses.
-    const auto shallow = [&path](int depth, nlohmann::json::parse_event_t, const nlohmann::json&) {
+    const auto shallow = [&path](int depth, Json::parse_event_t, const Json&) {
       if (depth > 32) refuse(path, "is nested too deeply");
       return true;
     };
-    const nlohmann::json header = nlohmann::json::parse(line, shallow);
-    if (header.contains("observation_parts")) policy.observation_parts = header.at("observation_parts").dump();
-    if (header.contains("action_space")) policy.action_space = header.at("action_space").dump();
-    const char* format = header.contains("normalise_observations") ? kExtendedFormat : kPolicyFormat;
+    Json header = Json::parse(line, shallow);
+    if (!is_policy_format(header.at("format").get<std::string>())) refuse(path, "is of another version of prl");
+    migrate_policy(header);
+    if (header.contains("observation_parts")) policy.observation_parts = nlohmann::json(header.at("observation_parts")).dump();
+    if (header.contains("action_space")) policy.action_space = nlohmann::json(header.at("action_space")).dump();
     policy.rescaled_actions = header.value("rescaled_actions", false);
     policy.ignored_keys = header.value("ignored_keys", "");
     policy.network = network_from(path, header);
-    if (needs_third_format(policy)) format = kTypedFormat;
-    if (needs_fourth_format(policy.network)) format = kBranchedFormat;
-    if (policy.network.module != nullptr) format = format_with(*policy.network.module);
-    if (policy.network.is_table()) format = kTableFormat;
     if (header.contains("evaluation_return")) policy.evaluation_return = header.at("evaluation_return").get<double>();
-    if (header.at("format") != format) refuse(path, "is no policy of this format");
     policy.environment = header.at("environment").get<std::string>();
-    policy.action_values = header.value("action_values", false);
+    policy.action_values = header.at("action_values").get<bool>();
     if (header.contains("dueling")) policy.dueling = header.at("dueling").get<bool>();
     policy.environment_arguments = header.value("environment_arguments", std::vector<std::string>());
     policy.max_episode_steps = header.value("max_episode_steps", 0);

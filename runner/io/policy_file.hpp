@@ -1,11 +1,8 @@
 // A trained policy on disk: one line of JSON that describes the network, then its flat parameters as little-endian
-// 32-bit floats. prl-policy-2 adds normalisation statistics (core/policies/network_layout.hpp), MultiDiscrete actions, gSDE, SAC's
-// squashed policy, agents and images; a policy with none of them is written as prl-policy-1. prl-policy-3 adds what an
-// older reader must not pass over: rescaled actions, masks, images in a Dict or Tuple, and an LSTM. prl-policy-4 adds hidden
-// layers of the heads. prl-policy-5 has a user's module as "network" in place of the layers (stored_module.hpp), and its
-// constants follow the parameters. `checksum` is the digest of the saved parameters; released files have none.
-// prl-policy-6 is prl-policy-5 with raw columns, which an older reader would normalise.
-// prl-policy-7 has "table_states" in place of the layers, and its parameters are Q, [table_states][head_size].
+// 32-bit floats. `checksum` is the digest of those. migrate.hpp names the format, and reads the older ones.
+//
+// A user's module has "network" in place of the layers (stored_module.hpp), and its constants follow the parameters. A table
+// has "table_states" in their place, and its parameters are Q, [table_states][head_size].
 #pragma once
 
 #include <filesystem>
@@ -31,7 +28,7 @@ struct Policy {
   std::string observation_parts = {};  // JSON of a Python environment's (python/prl/observation_parts.py); or empty
   std::string ignored_keys = {};
   int evaluation_instances = 0;  // that its run's evaluations put into one Python interpreter; 0: not known
-  std::optional<bool> dueling = {};  // of action values: whether the head gives advantages; released files do not say
+  std::optional<bool> dueling = {};  // of action values: whether the head gives advantages; empty: not known
   int free_worker_index = 0;         // above the numbers of its run's Python instances; 0: not known
 };
 

@@ -5,6 +5,7 @@
 #include <span>
 #include <string_view>
 
+#include "core/numerics/digest.hpp"
 #include "runner/io/checkpoint_file.hpp"
 #include "runner/io/policy_file.hpp"
 #include "runner/io/redaction.hpp"

@@ -3,15 +3,9 @@
 
 #include <filesystem>
 
-#include "core/actor.hpp"
-
 namespace prl {
 
 class MpiSession;
-
-// For programs written against earlier releases. Actors write their own events, so the factories stay as they are.
-inline ActorFactory traced(ActorFactory actors) { return actors; }
-inline EnvironmentBatchFactory traced(EnvironmentBatchFactory batches) { return batches; }
 
 // Starts the trace. Each of the ranks gets an equal share of its events.
 void trace_into(const std::filesystem::path& file, int ranks);

@@ -55,17 +55,15 @@ TabularResult measured_from(const Json& json) {
   for (const Json& entry : json.at("curve")) {
     TabularPoint point{entry.at(0).get<std::uint64_t>(), entry.at(1).get<double>(), entry.at(2).get<double>(), {}};
     if (!entry.at(3).is_null()) point.disagreement = entry.at(3).get<double>();
-    point.look = entry.size() > 4 ? entry.at(4).get<long>() : result.looks() + 1;
+    point.look = entry.at(4).get<long>();
     if (const std::string look = std::to_string(point.look); returns.contains(look)) {
       point.greedy_return = returns.at(look).get<double>();
     }
     result.curve.push_back(point);
   }
-  // The first release saved only at a point of the curve.
-  const TabularPoint last = result.curve.empty() ? TabularPoint{} : result.curve.back();
-  result.steps = json.value("steps", last.steps);
-  result.seconds = json.value("seconds", last.seconds);
-  result.reached = json.value("reached", true);  // without the key, the last error alone decides
+  result.steps = json.at("steps").get<std::uint64_t>();
+  result.seconds = json.at("seconds").get<double>();
+  result.reached = json.at("reached").get<bool>();
   result.look_seconds = json.at("look_seconds").get<double>();
   result.total_seconds = json.at("total_seconds").get<double>();
   result.updates = json.at("updates").get<std::uint64_t>();
@@ -139,7 +137,7 @@ TabularCheckpoint::TabularCheckpoint(const TabularConfiguration& c) : file_("--r
   reached_.reached = reached_.reached && c.stop_at_error > 0.0 && near_enough;
   file_.read_header([&](const Json& header) {
     // Evaluations that reached the saved target also count for a lower one.
-    const Json saved_target = header.value("options", Json::object()).value("stop_at_return", Json());
+    const Json saved_target = header.at("options").value("stop_at_return", Json());
     if (!c.stop_at_return || saved_target.is_null() || *c.stop_at_return > saved_target.get<double>()) return;
     reached_.evaluations_at_target = header.at("measured").at("evaluations_at_target").get<int>();
   });

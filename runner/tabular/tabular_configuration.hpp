@@ -73,10 +73,6 @@ struct TabularConfiguration {
     return workers > usable_cores && step_cost.kind != StepCost::Kind::kWait;
   }
   bool gossips() const { return agreement == TableAgreement::kGossip; }
-  // Whether every worker learns on a table of its own, and all meet after as many updates of each.
-  bool meets_in_rounds() const {
-    return schedule == Schedule::kLockStep && (gossips() || agreement == TableAgreement::kServer);
-  }
   std::uint64_t steps_of_round() const {
     return static_cast<std::uint64_t>(workers) * static_cast<std::uint64_t>(local_updates);
   }

@@ -7,7 +7,7 @@
 
 namespace prl {
 
-// Where configuration.meets_in_rounds(). What is looked at and left in the storage of worker 0 is the server's table,
+// Synchronous workers with tables of their own. What is looked at and left in the storage of worker 0 is the server's table,
 // or the average of the workers'. Throws what run_team() throws, and std::runtime_error where a rank's messages fail.
 void run_in_rounds(const TabularParts& parts, const ModelSource<TransitionTable>& source);
 void run_in_rounds(const TabularParts& parts, const PoolSource& source);

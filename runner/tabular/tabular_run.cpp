@@ -8,6 +8,7 @@
 
 #include "algorithms/tabular/table_learners.hpp"
 #include "algorithms/tabular/transition_source.hpp"
+#include "core/numerics/digest.hpp"
 #include "envs/tabular/registry.hpp"
 #include "parallel/tabular/free_team.hpp"
 #include "parallel/tabular/partitioned_sweeps.hpp"

@@ -7,14 +7,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-FORMAT = "prl-checkpoint-3"
-FORMAT_WITH_MODULE = "prl-checkpoint-4"
+FORMAT = "prl-checkpoint-6"
 
 
 @dataclass
 class Checkpoint:
     header: dict[str, Any]
     items: dict[str, bytes]
+    format: str = FORMAT
 
     def count(self, name: str) -> int:
         return int.from_bytes(self.items[name], "little")
@@ -24,14 +24,14 @@ def read(file: Path) -> Checkpoint:
     line, _, body = file.read_bytes().partition(b"\n")
     word, size, digest = line.decode().split()
     header = json.loads(body[: int(size)])
-    assert word == (FORMAT_WITH_MODULE if "network" in header else FORMAT) and digest == digest_of(body)
+    assert word.startswith("prl-checkpoint-") and digest == digest_of(body)
     items = {}
     begin = int(size)
     for name, whole, stored in header["items"]:
         items[name] = body[begin : begin + stored].ljust(whole, b"\0")
         begin += stored
     assert begin == len(body)
-    return Checkpoint(header, items)
+    return Checkpoint(header, items, word)
 
 
 def write(file: Path, checkpoint: Checkpoint) -> None:
@@ -39,7 +39,7 @@ def write(file: Path, checkpoint: Checkpoint) -> None:
     checkpoint.header["items"] = [[name, len(checkpoint.items[name]), len(part)] for name, part in stored.items()]
     header = json.dumps(checkpoint.header).encode()
     body = header + b"".join(stored.values())
-    file.write_bytes(f"{FORMAT} {len(header)} {digest_of(body)}\n".encode() + body)
+    file.write_bytes(f"{checkpoint.format} {len(header)} {digest_of(body)}\n".encode() + body)
 
 
 def digest_of(content: bytes) -> str:

@@ -41,10 +41,11 @@ TEST_CASE("The derivative by a layer's inputs has the same bits for any number o
   std::vector<float> d_outputs = random_floats(area(rows, kOutputs), 3);
   for (float& value : d_outputs) value = std::max(value, 0.0F);
 
-  prl::Delta delta(rows, kInputs);
-  std::ranges::copy(d_outputs, delta.data());
+  std::vector<float> d_inputs(area(rows, kInputs));
+  prl::AlignedBuffer<float> scratch(2 * d_inputs.size());
   const prl::Activated activated{activation, stops_at_inputs ? nullptr : inputs.data()};
-  delta.pass_back({kInputs, kOutputs, 0, 0}, weights.data(), rows, activated);
+  prl::pass_back_layer({kInputs, kOutputs, 0, 0}, weights.data(), rows, d_outputs.data(), activated, d_inputs.data(),
+                       scratch.data());
 
   int wrong = 0;
   for (int row = 0; row < rows; ++row) {
@@ -55,7 +56,7 @@ TEST_CASE("The derivative by a layer's inputs has the same bits for any number o
       }
       const std::size_t index = area(row, kInputs) + static_cast<std::size_t>(input);
       if (!stops_at_inputs) expected = through_activation(activation, inputs[index], expected);
-      if (delta.data()[index] != expected) ++wrong;
+      if (d_inputs[index] != expected) ++wrong;
     }
   }
   REQUIRE(wrong == 0);

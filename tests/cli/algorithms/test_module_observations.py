@@ -37,9 +37,7 @@ def test_only_real_values_are_normalised_wherever_the_module_runs(prl, tmp_path)
     assert resumed["module"]["normalised_entries"] == record["module"]["normalised_entries"]
     prl("evaluate p.policy --episodes 1", "mixed")
 
-    # Earlier releases must refuse these files, since they would normalise every entry.
     content = (tmp_path / "p.policy").read_bytes()
-    assert b"prl-policy-6" in content and (tmp_path / "kept").read_bytes().startswith(b"prl-checkpoint-5")
     (tmp_path / "p.policy").write_bytes(content.replace(b'"raw_columns":[', b'"raw_columns":[[0,99],'))
     prl("evaluate p.policy", "mixed", status=2)
     assert run(["export", "p.policy"], tmp_path).status == 2

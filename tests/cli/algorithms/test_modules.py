@@ -35,7 +35,6 @@ def state_dict_of(file):
     """The tensors of a policy file, read by its header alone."""
     line, _, content = file.read_bytes().partition(b"\n")
     header = json.loads(line)
-    assert header["format"] == "prl-policy-5"
     state = {}
     for entry in header["network"]["state"]:
         begin = 4 * entry["offset"] if entry["trainable"] else 4 * header["parameters"] + entry["offset"]

@@ -144,7 +144,7 @@ def with_header(content: bytes, **changes: object) -> bytes:
         (lambda content: content[: content.index(b"\n") + 1], "is cut short"),
         (lambda content: content[:40], "is no policy file"),
         (lambda content: content + b"\0", "after the parameters"),
-        (lambda content: with_header(content, format="prl-policy-1"), "is no policy of this format"),
+        (lambda content: with_header(content, format="prl-policy-99"), "is of another version"),
         (lambda content: with_header(content, hidden=[16, 17]), "contradicts itself about its size"),
         (lambda content: with_header(content, hidden=[]), "describes no network"),
         (lambda content: with_header(content, hidden=[-16, 16]), "describes no network"),
