@@ -13,9 +13,9 @@ prl_group(trainers trainers/*.cpp loop/*.cpp)
 prl_group(tabular tabular/*.cpp)
 prl_group(commands cli/*.cpp config/*.cpp tune/*.cpp launch/mode_table.cpp)
 prl_group(files io/*.cpp loop/curve_limit.cpp loop/diagnostics_log.cpp cli/tabular_command.cpp tabular/tabular_checkpoint.cpp
-  tabular/tabular_record.cpp)
-prl_group(parsers cli/help_format.cpp cli/option_spellings.cpp cli/option_values.cpp cli/*_options.cpp program.cpp
-  tune/study.cpp tune/trial_threads.cpp tune/trial_words.cpp tune/tune_command.cpp)
+  tabular/tabular_record.cpp tabular/tabular_validation.cpp)
+prl_group(options config/option*.cpp config/settings.cpp cli/command_line.cpp cli/configure*.cpp cli/*_options.cpp
+  cli/train_request.cpp cli/resumed_settings.cpp program.cpp)
 prl_group(accounting loop/loss_split.cpp loop/timed_window.cpp launch/rank_accounts.cpp launch/run_accounting.cpp)
 # It changes with every commit.
 set_source_files_properties(io/build_description.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -23,7 +23,7 @@ set_source_files_properties(io/build_description.cpp PROPERTIES SKIP_UNITY_BUILD
 file(GLOB sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */*.cpp program.cpp)
 list(REMOVE_ITEM sources io/atomic_file.cpp)
 set(cold_sources ${sources})
-set(cold "^(cli|config|io|tune)/|^program|curve_limit|diagnostics_log|mode_table|tabular_(checkpoint|record)")
+set(cold "^(cli|config|io|tune)/|^program|curve_limit|diagnostics_log|mode_table|tabular_(checkpoint|record|validation)")
 list(FILTER cold_sources INCLUDE REGEX ${cold})
 list(FILTER sources EXCLUDE REGEX ${cold})
 set(libraries prl_atomic_file prl_envs prl_simulators prl_device prl_algorithms prl_tabular prl_parallel prl_mpi

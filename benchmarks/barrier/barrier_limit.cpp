@@ -12,7 +12,6 @@
 //   barrier   the two runs with half rounds
 //   serial    one run with whole rounds
 //   halved    one run with half rounds, which shows whether halving changes the cost of a step
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -25,7 +24,8 @@
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/shared_barrier.hpp"
 #include "parallel/transport/thread_team.hpp"
-#include "runner/cli/train_options.hpp"
+#include "runner/cli/configure.hpp"
+#include "runner/cli/train_request.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/launch/cell_assembly.hpp"
 #include "runner/trainers/central_rounds.hpp"
@@ -159,18 +159,18 @@ nlohmann::json take_turns(const RunConfiguration& whole, RoundRunner& mode) {
   return {{"turns", turns}, {"parameters_digest", serial.digest()}};
 }
 
-void measure(TrainOptions options) {
+void measure(Settings options) {
   const RunConfiguration serial = configure(options);
   if (serial.algorithm() != "ppo" || serial.network.shared_trunk) {
     throw UsageError("the limit is that of PPO with separate policy and value networks");
   }
-  options.base.collect = CollectMode::kThreads;
-  options.base.workers = 2;
-  options.base.learner_threads = 2;
-  options.shards = 1;
+  options.set("--collect", "threads");
+  options.set("--workers", 2);
+  options.set("--learner-threads", 2);
+  options.set("--shards", 1);
   const RunConfiguration parallel = configure(options);
   run_cell(parallel, NetworkLayout(parallel.network), environment_of(parallel),
-           [&](RoundRunner& mode) { write_file_atomically(options.record, take_turns(serial, mode).dump()); });
+           [&](RoundRunner& mode) { write_file_atomically(serial.outputs.record, take_turns(serial, mode).dump()); });
 }
 
 }  // namespace
@@ -178,12 +178,11 @@ void measure(TrainOptions options) {
 
 int main(int argc, char** argv) {
   try {
-    CLI::App app;
-    prl::TrainOptions options;
-    prl::add_train_options(app, options);
-    app.get_option("--record")->required();
-    CLI11_PARSE(app, argc, argv);
-    prl::measure(options);
+    std::vector<std::string> arguments(argv, argv + argc);
+    arguments.front() = "train";
+    const prl::TrainRequest request = prl::read_train_request(arguments);
+    if (!request.settings.has("--record")) throw prl::UsageError("give the options of prl train, with --record FILE");
+    prl::measure(request.settings);
   } catch (const std::exception& error) {
     std::cerr << "barrier_limit: " << error.what() << '\n';
     return 1;

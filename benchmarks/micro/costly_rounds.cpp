@@ -25,49 +25,49 @@ namespace {
 
 constexpr const char* kHalfCheetah = "HalfCheetah-v5";
 
-TrainOptions cheap_options(const std::string& algorithm) {
-  TrainOptions options = options_of(find_cell(algorithm, {}), 1);
+Settings cheap_options(const std::string& algorithm) {
+  Settings options = options_of(find_cell(algorithm, {}), 1);
   // PPO's rows are those of training_round.cpp.
   if (algorithm == "ppo") {
-    options.base.environment = "Pendulum-v1";
-    options.base.preset = "d4";
+    options.set("--env", "Pendulum-v1");
+    options.set("--preset", "d4");
   }
   return options;
 }
 
 // Each repetition makes its networks anew, and wide orthogonal ones would take longer than the rounds.
-void widen(TrainOptions& options) {
-  give<std::string>("hidden", "512,512", options);
-  give("uniform_initialisation", true, options);
+void widen(Settings& options) {
+  options.set("--hidden", "512,512");
+  options.set("--uniform-initialisation", true);
 }
 
 // The settings make learning about as long as collecting, and keep a round short, since each turn warms up anew.
-TrainOptions costly_options(const std::string& algorithm) {
-  TrainOptions options = cheap_options(algorithm);
-  if (options.base.environment == "simple_spread_v4") {
-    options.step_cost = "busy:20us";
-    options.steps_per_round = 512;
+Settings costly_options(const std::string& algorithm) {
+  Settings options = cheap_options(algorithm);
+  if (options.text("--env") == "simple_spread_v4") {
+    options.set("--step-cost", "busy:20us");
+    options.set("--steps-per-round", 512);
     return options;
   }
   if (!why_not(algorithm, ActionKind::kContinuous).empty()) {
-    options.step_cost = "busy:100us";
-    options.steps_per_round = 64;
+    options.set("--step-cost", "busy:100us");
+    options.set("--steps-per-round", 64);
     return options;
   }
-  options.base.environment = kHalfCheetah;
+  options.set("--env", kHalfCheetah);
   if (algorithm == "ppo") {
-    options.base.preset = "solve";
-    options.steps_per_round = 256;
-    give("epochs", 16, options);
+    options.set("--preset", "solve");
+    options.set("--steps-per-round", 256);
+    options.set("--epochs", 16);
   } else if (algorithm == "sac") {
-    give("updates_per_step", 0.25F, options);
-    give("replay_capacity", 10'000, options);
+    options.set("--updates-per-step", 0.25F);
+    options.set("--replay-capacity", 10'000);
   } else if (algorithm == "trpo") {
-    options.steps_per_round = 256;
-    give<std::string>("hidden", "80,80", options);
+    options.set("--steps-per-round", 256);
+    options.set("--hidden", "80,80");
   } else if (algorithm == "reinforce") {
-    options.base.preset = "baseline";
-    options.base.environment_options.max_episode_steps = 10;
+    options.set("--preset", "baseline");
+    options.set("--max-episode-steps", 10);
     widen(options);
   } else {
     widen(options);
@@ -78,25 +78,26 @@ TrainOptions costly_options(const std::string& algorithm) {
 std::set<int> counts_of(CollectMode collect) { return collect == CollectMode::kSerial ? std::set{1} : worker_counts(); }
 
 // configure() would load MuJoCo, which listing the rows must not need.
-int environments_of(const TrainOptions& options) {
-  const ActionKind actions = options.base.environment == kHalfCheetah ? ActionKind::kContinuous : ActionKind::kDiscrete;
-  for (const RulePreset& preset : presets_of(options.algorithm, options.base.environment, actions)) {
-    if (!options.base.preset.empty() && preset.name != options.base.preset) continue;
+int environments_of(const Settings& options) {
+  const ActionKind actions = options.text("--env") == kHalfCheetah ? ActionKind::kContinuous : ActionKind::kDiscrete;
+  for (const RulePreset& preset : presets_of(options.text("--algorithm"), options.text("--env"), actions)) {
+    if (!options.text("--preset").empty() && preset.name != options.text("--preset")) continue;
     if (preset.environments > 0) return preset.environments;
     break;
   }
-  return options.base.environments;
+  return RunConfiguration().environments;
 }
 
-void register_cpu_modes(const TrainOptions& serial, const std::string& suffix) {
+void register_cpu_modes(const Settings& serial, const std::string& suffix) {
   const int environments = environments_of(serial);
   std::set<int> even_counts = worker_counts();
   std::erase_if(even_counts, [environments](int workers) { return environments % workers != 0; });
+  const std::string algorithm = serial.text("--algorithm");
   for (const auto collect : {CollectMode::kSerial, CollectMode::kThreads, CollectMode::kProcesses, CollectMode::kMpi}) {
-    const std::string stem = serial.algorithm + "/round/" + name_of(collect) + (serial.table ? "_rollouts" : "");
+    const std::string stem = algorithm + "/round/" + name_of(collect) + (is_table_algorithm(algorithm) ? "_rollouts" : "");
     for (const int workers : counts_of(collect)) {
-      TrainOptions options = serial;
-      set_mode({.collect = collect}, workers, options.base);
+      Settings options = serial;
+      give_mode({.collect = collect}, workers, options);
       register_workers(stem, workers, collect == CollectMode::kMpi ? workers : 0, suffix, rounds_of(options));
     }
     const auto configured = [serial] { return configure(serial); };
@@ -105,12 +106,12 @@ void register_cpu_modes(const TrainOptions& serial, const std::string& suffix) {
 }
 
 void register_algorithm(const std::string& algorithm) {
-  const TrainOptions serial = costly_options(algorithm);
-  const std::string suffix = "/" + (serial.base.environment == kHalfCheetah ? kHalfCheetah : serial.step_cost);
+  const Settings serial = costly_options(algorithm);
+  const std::string suffix = "/" + (serial.text("--env") == kHalfCheetah ? kHalfCheetah : serial.text("--step-cost"));
   register_auto(cheap_options(algorithm), "");
   register_cpu_modes(serial, suffix);
-  TrainOptions on_gpu = serial;
-  on_gpu.base.device = Device::kCuda;
+  Settings on_gpu = serial;
+  on_gpu.set("--device", "cuda");
   register_gpu(algorithm + "/round/gpu_learner", on_gpu, suffix);
   register_auto(serial, suffix);
 }
@@ -118,17 +119,17 @@ void register_algorithm(const std::string& algorithm) {
 void register_table(const std::string& algorithm) {
   for (const auto collect : {CollectMode::kSerial, CollectMode::kThreads, CollectMode::kProcesses, CollectMode::kMpi}) {
     for (const int workers : counts_of(collect)) {
-      TabularOptions options;
-      options.base.preset = kBasicTable.name;
-      options.algorithm = algorithm;
-      options.step_cost = "busy:1us";
-      options.base.collect = collect;
-      options.base.workers = workers;
+      Settings options;
+      options.set("--preset", kBasicTable.name);
+      options.set("--algorithm", algorithm);
+      options.set("--step-cost", "busy:1us");
+      options.set("--collect", name_of(collect));
+      options.set("--workers", workers);
       std::string stem = algorithm + "/round/" + name_of(collect) + "_agents";
-      if (collect != CollectMode::kSerial) stem.append("_").append(name_of(usual_agreement(options.base)));
+      if (collect != CollectMode::kSerial) stem.append("_").append(name_of(configure_table(options).agreement));
       const bool mpi = collect == CollectMode::kMpi;
-      if (mpi) options.base.local_updates = kLocalAgentSteps;
-      register_workers(stem, workers, mpi ? workers : 0, "/" + options.step_cost,
+      if (mpi) options.set("--local-updates", kLocalAgentSteps);
+      register_workers(stem, workers, mpi ? workers : 0, "/" + options.text("--step-cost"),
                        [options](benchmark::State& state) { measure_table(state, options); });
     }
   }
@@ -136,12 +137,12 @@ void register_table(const std::string& algorithm) {
 
 // These are the modes that a Python environment gets.
 void register_table_from_rollouts(const std::string& algorithm, const std::string& step_cost) {
-  TrainOptions options;
-  options.table = true;
-  options.algorithm = algorithm;
-  options.step_cost = step_cost;
-  options.base.environment = "Taxi-v4";
-  options.base.warmup_rounds = 1;
+  Settings options;
+  options.set("--final-episodes", 0);
+  options.set("--algorithm", algorithm);
+  options.set("--step-cost", step_cost);
+  options.set("--env", "Taxi-v4");
+  options.set("--warmup-rounds", 1);
   register_cpu_modes(options, step_cost == "none" ? "" : "/" + step_cost);
   if (step_cost != "none") register_auto(options, "_rollouts/" + step_cost);
 }

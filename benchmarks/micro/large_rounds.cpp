@@ -14,49 +14,48 @@
 namespace prl {
 namespace {
 
-TrainOptions options_with_round(const std::string& algorithm, int environments, int steps_of_each) {
-  TrainOptions options = options_of(find_cell(algorithm, {}), 1);
-  options.base.environments = environments;
-  options.given.insert("--envs");
-  options.steps_per_round = environments * steps_of_each;
+Settings options_with_round(const std::string& algorithm, int environments, int steps_of_each) {
+  Settings options = options_of(find_cell(algorithm, {}), 1);
+  options.set("--envs", environments);
+  options.set("--steps-per-round", environments * steps_of_each);
   return options;
 }
 
-void register_learners(TrainOptions options, const std::string& suffix) {
-  register_workers(options.algorithm + "/round/serial", 1, 0, suffix, rounds_of(options));
+void register_learners(Settings options, const std::string& suffix) {
+  register_workers(options.text("--algorithm") + "/round/serial", 1, 0, suffix, rounds_of(options));
   register_auto(options, suffix);
-  options.base.device = Device::kCuda;
-  register_gpu(options.algorithm + "/round/gpu_learner", options, suffix);
+  options.set("--device", "cuda");
+  register_gpu(options.text("--algorithm") + "/round/gpu_learner", options, suffix);
 }
 
 void register_wide_sac() {
-  TrainOptions options = options_with_round("sac", 4, 1);
-  options.base.environment = "HalfCheetah-v5";
-  options.base.preset = "zoo";
-  give("replay_capacity", 10'000, options);
+  Settings options = options_with_round("sac", 4, 1);
+  options.set("--env", "HalfCheetah-v5");
+  options.set("--preset", "zoo");
+  options.set("--replay-capacity", 10'000);
   register_learners(options, "/hidden:256x256");
 }
 
 void register_cnn() {
-  TrainOptions options = options_with_round("dqn", 2, 4);
-  options.base.environment = "ALE/Pong-v5";
-  options.base.preset = "atari";
-  options.base.warmup_rounds = 5;  // the replay holds its first batch in the last of them
-  give("replay_capacity", 1000, options);
-  give("uniform_initialisation", true, options);
+  Settings options = options_with_round("dqn", 2, 4);
+  options.set("--env", "ALE/Pong-v5");
+  options.set("--preset", "atari");
+  options.set("--warmup-rounds", 5);  // the replay holds its first batch in the last of them
+  options.set("--replay-capacity", 1000);
+  options.set("--uniform-initialisation", true);
   register_learners(options, "/cnn:Pong-v5");
 }
 
 void register_many_environments(const std::string& algorithm) {
   // TRPO passes over its samples dozens of times, so it gets fewer.
-  TrainOptions options = options_with_round(algorithm, 4096, algorithm == "trpo" ? 2 : 8);
+  Settings options = options_with_round(algorithm, 4096, algorithm == "trpo" ? 2 : 8);
   if (algorithm == "ppo" || algorithm == "trpo") {
-    give("minibatch", 8192, options);
-    give("epochs", 1, options);
+    options.set("--minibatch", 8192);
+    options.set("--epochs", 1);
   }
   const std::string suffix = "/environments:4096";
   register_learners(options, suffix);
-  set_mode({.collect = CollectMode::kGpu}, 1, options.base);
+  give_mode({.collect = CollectMode::kGpu}, 1, options);
   register_gpu(algorithm + "/round/gpu", options, suffix);
 }
 

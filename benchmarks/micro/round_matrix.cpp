@@ -18,8 +18,7 @@
 #include "benchmarks/micro/support/strict_reporter.hpp"
 #include "benchmarks/micro/support/timed_rounds.hpp"
 #include "device/platform/cuda_device.hpp"
-#include "runner/cli/tabular_options.hpp"
-#include "runner/cli/train_options.hpp"
+#include "runner/cli/configure.hpp"
 #include "runner/config/learner_choice.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 #include "runner/tabular/tabular_run.hpp"
@@ -28,17 +27,25 @@ namespace prl {
 
 constexpr long kTableSteps = 16384;
 
-TrainOptions options_of(const Cell& cell, int workers) {
-  TrainOptions options;
-  options.algorithm = cell.algorithm;
-  RunConfiguration& c = options.base;
-  c.environment = example_environment(cell.algorithm);
+void give_mode(const ParallelMode& mode, int workers, Settings& options) {
+  options.set("--collect", name_of(mode.collect));
+  options.set("--workers", workers);
+  options.set("--inference", name_of(mode.inference));
+  options.set("--agreement", name_of(mode.agreement));
+  options.set("--schedule", term_of(mode.schedule));
+}
+
+Settings options_of(const Cell& cell, int workers) {
+  Settings options;
+  options.set("--algorithm", cell.algorithm);
+  options.set("--env", example_environment(cell.algorithm));
   // The algorithm's fastest preset, or else its first named one.
-  for (const RulePreset& preset : presets_of(cell.algorithm, c.environment)) {
-    if (preset.name == "fast" || (c.preset.empty() && !is_default_preset(preset.name))) c.preset = preset.name;
+  for (const RulePreset& preset : presets_of(cell.algorithm, options.text("--env"))) {
+    const bool is_first_named = !options.has("--preset") && !is_default_preset(preset.name);
+    if (preset.name == "fast" || is_first_named) options.set("--preset", preset.name);
   }
-  c.warmup_rounds = 1;
-  set_mode(cell.mode, workers, c);
+  options.set("--warmup-rounds", 1);
+  give_mode(cell.mode, workers, options);
   return options;
 }
 
@@ -56,7 +63,7 @@ void measure(benchmark::State& state, RunConfiguration c) {
 }
 
 // MuJoCo and Atari are optional, and an environment cannot be divided among any number of workers.
-BenchmarkFunction rounds_of(const TrainOptions& options) {
+BenchmarkFunction rounds_of(const Settings& options) {
   return [options](benchmark::State& state) {
     std::optional<RunConfiguration> configuration;
     try {
@@ -68,9 +75,10 @@ BenchmarkFunction rounds_of(const TrainOptions& options) {
   };
 }
 
-void register_auto(TrainOptions options, const std::string& suffix) {
-  options.base.auto_workers = true;
-  register_local(options.algorithm + "/round/auto" + suffix, rounds_of(options), Clock::kManual);
+void register_auto(Settings options, const std::string& suffix) {
+  options.set("--workers", "auto");
+  options.erase("--collect");
+  register_local(options.text("--algorithm") + "/round/auto" + suffix, rounds_of(options), Clock::kManual);
 }
 
 namespace {
@@ -95,12 +103,12 @@ bool finds_gpu(benchmark::State& state, bool needs_kernels, bool needs_torch) {
 
 }  // namespace
 
-void register_gpu(const std::string& stem, TrainOptions options, const std::string& suffix) {
+void register_gpu(const std::string& stem, Settings options, const std::string& suffix) {
   for (const GpuKernels kernels : {GpuKernels::kDevice, GpuKernels::kHost}) {
-    options.base.gpu_kernels = kernels;
+    options.set("--gpu-kernels", name_of(kernels));
     register_workers(stem, 1, 0, suffix + (kernels == GpuKernels::kHost ? "/kernels:host" : ""),
                      [options](benchmark::State& state) {
-                       const RunConfiguration& c = options.base;
+                       const RunConfiguration c = configuration_as_given(options);
                        const bool needs_torch = c.device == Device::kCuda && c.gpu_kernels == GpuKernels::kDevice;
                        if (finds_gpu(state, c.needs_gpu(), needs_torch)) rounds_of(options)(state);
                      });
@@ -110,21 +118,22 @@ void register_gpu(const std::string& stem, TrainOptions options, const std::stri
 namespace {
 
 void register_gpu_learner(std::string_view algorithm) {
-  TrainOptions options = options_of(find_cell(std::string(algorithm), {}), 1);
-  options.base.device = Device::kCuda;
-  register_gpu(options.algorithm + "/round/gpu_learner", options);
+  Settings options = options_of(find_cell(std::string(algorithm), {}), 1);
+  options.set("--device", "cuda");
+  register_gpu(options.text("--algorithm") + "/round/gpu_learner", options);
 }
 
 void register_cell(const Cell& cell) {
   const std::string stem = cell.algorithm + "/round/" + mode_name(cell.mode);
   const CollectMode collect = cell.mode.collect;
-  TrainOptions options = options_of(cell, collect == CollectMode::kSerial || collect == CollectMode::kGpu ? 1 : 2);
+  Settings options = options_of(cell, collect == CollectMode::kSerial || collect == CollectMode::kGpu ? 1 : 2);
   if (collect == CollectMode::kGpu) {
     register_gpu(stem, options);
-    options.base.gpu_learner = GpuLearner::kKernels;
+    options.set("--gpu-learner", "kernels");
     if (cell.algorithm == "ppo" && cell.mode.schedule == Schedule::kLockStep) register_gpu(stem + "_kernels", options);
   } else if (cell.algorithm != "ppo") {
-    register_workers(stem, options.base.workers, collect == CollectMode::kMpi ? options.base.ranks() : 0, "",
+    const RunConfiguration asked = configuration_as_given(options);
+    register_workers(stem, asked.workers, collect == CollectMode::kMpi ? asked.ranks() : 0, "",
                      [options](benchmark::State& state) { measure(state, configure(options)); });
     const auto configured = [options] { return configure(options); };
     register_sweep(stem, cell.mode, configured().environments, {}, configured, measure);
@@ -133,9 +142,11 @@ void register_cell(const Cell& cell) {
 
 }  // namespace
 
-void measure_table(benchmark::State& state, TabularOptions options) {
-  options.steps = options.look_every = kTableSteps * state.max_iterations;
-  const TabularConfiguration c = configure(options);
+void measure_table(benchmark::State& state, Settings options) {
+  const long steps = kTableSteps * state.max_iterations;
+  options.set("--steps", steps);
+  options.set("--look-every", steps);
+  const TabularConfiguration c = configure_table(options);
   const auto run = [&c](RoundMeasurements& measurements) {
     const std::atomic<bool> stop{false};
     const double cpu_seconds_before = process_cpu_seconds();
@@ -157,21 +168,21 @@ bool has_local_agents(const TabularCell& cell) {
 
 // A GPU's threads would queue for FrozenLake's 64 cells, so these rows and their serial row have a larger table.
 void register_gpu_table(const TabularCell& cell) {
-  TabularOptions options;
-  options.base.preset = kBasicTable.name;
-  options.algorithm = name_of(cell.rule);
-  options.base.experience = cell.experience;
-  options.base.environment = "RandomMdp-S4096-A4";
-  options.base.setting.gamma = 0.8;  // finding Q* before each repetition then takes few sweeps
+  Settings options;
+  options.set("--preset", kBasicTable.name);
+  options.set("--algorithm", name_of(cell.rule));
+  options.set("--experience", name_of(cell.experience));
+  options.set("--env", "RandomMdp-S4096-A4");
+  options.set("--gamma", 0.8);  // finding Q* before each repetition then takes few sweeps
   const std::string experience = name_of(cell.experience);
-  register_workers(options.algorithm + "/round/serial_" + experience, 1, 0, "/states:4096",
+  register_workers(options.text("--algorithm") + "/round/serial_" + experience, 1, 0, "/states:4096",
                    [options](benchmark::State& state) { measure_table(state, options); });
-  options.base.collect = CollectMode::kGpu;
-  const std::string stem = options.algorithm + "/round/gpu_" + experience + "_shared";
+  options.set("--collect", "gpu");
+  const std::string stem = options.text("--algorithm") + "/round/gpu_" + experience + "_shared";
   register_workers(stem, 1, 0, "", [options](benchmark::State& state) {
     if (finds_gpu(state, true, false)) measure_table(state, options);
   });
-  options.base.gpu_kernels = GpuKernels::kHost;
+  options.set("--gpu-kernels", "host");
   register_workers(stem, 1, 0, "/kernels:host", [options](benchmark::State& state) {
     state.SetLabel(kHostKernelsLabel);
     measure_table(state, options);
@@ -179,19 +190,19 @@ void register_gpu_table(const TabularCell& cell) {
 }
 
 void register_cell(const TabularCell& cell, int workers, Schedule schedule) {
-  TabularOptions options;
-  options.base.preset = kBasicTable.name;
-  options.schedule = schedule;
-  if (has_local_agents(cell)) options.base.local_updates = kLocalAgentSteps;
-  options.algorithm = name_of(cell.rule);
-  options.agreement = cell.agreement;
-  options.base.collect = cell.collect;
-  options.base.experience = cell.experience;
-  options.base.workers = workers;
-  options.steps = kTableSteps;
+  Settings options;
+  options.set("--preset", kBasicTable.name);
+  options.set("--schedule", term_of(schedule));
+  if (has_local_agents(cell)) options.set("--local-updates", kLocalAgentSteps);
+  options.set("--algorithm", name_of(cell.rule));
+  options.set("--agreement", name_of(cell.agreement));
+  options.set("--collect", name_of(cell.collect));
+  options.set("--experience", name_of(cell.experience));
+  options.set("--workers", workers);
+  options.set("--steps", kTableSteps);
   TabularConfiguration c;
   try {
-    c = configure(options);
+    c = configure_table(options);
   } catch (const UsageError&) {
     if (workers <= 2) throw;
     return;  // the Q-table cannot be divided among this many workers
@@ -199,7 +210,7 @@ void register_cell(const TabularCell& cell, int workers, Schedule schedule) {
   std::string mode = name_of(cell.collect) + "_" + name_of(cell.experience);
   if (cell.agreement != TableAgreement::kNone) mode.append("_").append(name_of(cell.agreement));
   if (schedule != usual_schedule(cell.agreement)) mode.append("_free");
-  register_workers(options.algorithm + "/round/" + mode, c.workers,
+  register_workers(options.text("--algorithm") + "/round/" + mode, c.workers,
                    cell.collect == CollectMode::kMpi ? c.workers + c.serving_ranks() : 0, "",
                    [options](benchmark::State& state) { measure_table(state, options); });
 }

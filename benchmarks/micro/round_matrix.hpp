@@ -8,8 +8,7 @@
 #include <utility>
 
 #include "benchmarks/micro/support/mpi_harness.hpp"
-#include "runner/cli/tabular_options.hpp"
-#include "runner/cli/train_options.hpp"
+#include "runner/cli/configure.hpp"
 #include "runner/config/cell_matrix.hpp"
 
 namespace prl {
@@ -18,27 +17,24 @@ namespace prl {
 inline constexpr int kLocalAgentSteps = 256;
 
 // The options of the cell's row with cheap steps.
-TrainOptions options_of(const Cell& cell, int workers);
+Settings options_of(const Cell& cell, int workers);
 
-template <typename Value>
-void give(const std::string& setting, Value value, TrainOptions& options) {
-  options.settings[setting] = std::optional<Value>(std::move(value));
-}
+void give_mode(const ParallelMode& mode, int workers, Settings& options);
 
 // Times rounds that all do the same work.
 void measure(benchmark::State& state, RunConfiguration c);
 
 // Times the options' rounds, or skips the row with the reason why this machine cannot run them.
-BenchmarkFunction rounds_of(const TrainOptions& options);
+BenchmarkFunction rounds_of(const Settings& options);
 
 // Registers ALGORITHM/round/autoSUFFIX, which is the options' run with --workers auto.
-void register_auto(TrainOptions options, const std::string& suffix);
+void register_auto(Settings options, const std::string& suffix);
 
 // Registers STEM/workers:1SUFFIX for a GPU, and the same with its kernels on the host.
-void register_gpu(const std::string& stem, TrainOptions options, const std::string& suffix = "");
+void register_gpu(const std::string& stem, Settings options, const std::string& suffix = "");
 
 // Times 16,384 updates of a table in each iteration.
-void measure_table(benchmark::State& state, TabularOptions options);
+void measure_table(benchmark::State& state, Settings options);
 
 // Registers the rows of costly_rounds.cpp.
 void register_costly_rounds();

@@ -17,8 +17,8 @@ void register_step_cost_rounds() {
          {CollectMode::kSerial, CollectMode::kThreads, CollectMode::kProcesses, CollectMode::kMpi}) {
       const int workers = collect == CollectMode::kSerial ? 1 : 2;
       const int ranks = collect == CollectMode::kMpi ? workers : 0;
-      TrainOptions options = options_of(find_cell("a2c", {.collect = collect}), workers);
-      options.step_cost = cost;
+      Settings options = options_of(find_cell("a2c", {.collect = collect}), workers);
+      options.set("--step-cost", cost);
       const auto time_row = [options](benchmark::State& state) {
         time_rounds(state, configure(options), RoundCheck::kAgainstSerial);
       };

@@ -19,7 +19,7 @@
 #include "benchmarks/micro/support/timed_rounds.hpp"
 #include "core/numerics/random.hpp"
 #include "core/policies/policy_kernel.hpp"
-#include "runner/cli/train_options.hpp"
+#include "runner/cli/configure.hpp"
 
 namespace prl {
 namespace {
@@ -34,11 +34,11 @@ const RunConfiguration& configuration_with(const std::string& factory) {
   static std::map<std::string, RunConfiguration> known;
   if (!known.contains(factory)) {
     const std::filesystem::path file = std::filesystem::read_symlink("/proc/self/exe").parent_path() / "my_net.py";
-    TrainOptions options;
-    options.base.environment = "Pendulum-v1";
-    options.base.preset = "d4";
-    options.base.warmup_rounds = 1;
-    options.base.module.name = "py:" + file.string() + ":" + factory;
+    Settings options;
+    options.set("--env", "Pendulum-v1");
+    options.set("--preset", "d4");
+    options.set("--warmup-rounds", 1);
+    options.set("--network", "py:" + file.string() + ":" + factory);
     known.emplace(factory, configure(options));
   }
   return known.at(factory);

@@ -1,5 +1,4 @@
-#include "runner/cli/action_rescaling.hpp"
-
+// Decides whether a run rescales its actions, where --rescale-actions does not say.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -9,8 +8,8 @@
 #include <optional>
 #include <vector>
 
-#include "runner/cli/preset_choice.hpp"
-#include "runner/cli/starting_checkpoint.hpp"
+#include "runner/cli/configure_steps.hpp"
+#include "runner/io/checkpoint_file.hpp"
 #include "runner/io/policy_file.hpp"
 
 namespace prl {
@@ -75,10 +74,11 @@ bool bounds_need_rescaling(const RunConfiguration& c) {
 
 std::optional<bool> rescaling_of_starting_file(const RunConfiguration& c) {
   std::optional<bool> rescaled;
-  read_starting_checkpoint(c.checkpoint, [&rescaled](const Json& header) {
-    rescaled = header.at("settings").value("/rescale_actions", false);
-  });
-  if (!rescaled && !c.initial_policy.empty()) rescaled = load_policy(c.initial_policy).rescaled_actions;
+  if (const CheckpointFile* const file = starting_checkpoint(c.settings)) {
+    file->read_header([&](const Json& header) { rescaled = header.at("settings").value("/rescale_actions", false); });
+  } else if (c.settings.initial_policy != nullptr) {
+    rescaled = c.settings.initial_policy->rescaled_actions;
+  }
   return rescaled;
 }
 

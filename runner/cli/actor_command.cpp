@@ -8,7 +8,7 @@
 
 namespace prl {
 
-std::vector<std::string> actor_command(const std::vector<std::string>& parsed_words) {
+std::vector<std::string> actor_command(const std::vector<std::string>& arguments) {
   // Linux allows 128 KiB for one argument. With longer descriptions, the actor reads the spaces itself.
   constexpr std::size_t kLongestDescriptions = 100'000;
   std::string descriptions = Json(known_descriptions()).dump(-1, ' ', true, Json::error_handler_t::replace);
@@ -19,7 +19,7 @@ std::vector<std::string> actor_command(const std::vector<std::string>& parsed_wo
         "10 s: if they cannot be started, omit --spawn-actors");
   }
   std::vector<std::string> words = {kActorCommand, SpawnSetting::place_word, descriptions};
-  words.insert(words.end(), parsed_words.begin(), parsed_words.end());
+  words.insert(words.end(), arguments.begin(), arguments.end());
   return own_command(words);
 }
 

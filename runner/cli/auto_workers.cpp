@@ -26,8 +26,7 @@ bool could_use_twice_the_shards(RunConfiguration c) {
 
 }  // namespace
 
-void check_auto_workers(const TrainOptions& options) {
-  const RunConfiguration& c = options.base;
+void check_auto_workers(const RunConfiguration& c) {
   require(c.schedule == Schedule::kLockStep,
           fmt::format("--workers auto changes the threads between synchronous rounds, and this run's schedule is {}: "
                       "give a number of workers",
@@ -35,14 +34,14 @@ void check_auto_workers(const TrainOptions& options) {
   require(c.agreement == Agreement::kNone && !c.cut_stragglers,
           "--workers auto must not change the result, which depends on the number of workers with --agreement or "
           "--cut-stragglers: omit those, or give a number of workers");
-  require(c.collect == CollectMode::kThreads || !options.given.contains("--collect"),
+  require(c.collect == CollectMode::kThreads || !c.settings.given("--collect"),
           fmt::format("--workers auto starts and ends threads: omit --collect {}, or give a number of workers",
                       name_of(c.collect)));
-  require(!options.given.contains("--learner-threads"),
+  require(!c.settings.given("--learner-threads"),
           "--workers auto chooses the learner's threads too: omit --learner-threads, or give a number of workers");
-  require(options.trace.empty(),
+  require(c.outputs.trace.empty(),
           "--trace draws a fixed set of threads, and --workers auto starts and ends them: give a number of workers");
-  require(c.grain == 0 && c.balance == Balance::kNone && !options.slow_worker && c.threads_per_worker == 1 &&
+  require(c.grain == 0 && c.balance == Balance::kNone && c.slow_worker < 0 && c.threads_per_worker == 1 &&
               c.inference == InferencePlace::kWorkers,
           "--workers auto divides the environments among its threads itself: omit --grain, --balance, --slow-worker, "
           "--threads-per-worker and --inference");

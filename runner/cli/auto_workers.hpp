@@ -3,13 +3,12 @@
 
 #include <string>
 
-#include "runner/cli/train_options.hpp"
 #include "runner/loop/training_run.hpp"
 
 namespace prl {
 
 // Throws UsageError for options that contradict it.
-void check_auto_workers(const TrainOptions& options);
+void check_auto_workers(const RunConfiguration& configuration);
 
 // Why another division of the environments could change the result, or '' if it cannot.
 std::string why_one_rollout_thread(const RunConfiguration& configuration);

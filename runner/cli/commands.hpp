@@ -1,13 +1,11 @@
-// The commands of prl. Each parses nothing itself: it gets its options and returns the exit status.
+// The commands of prl. Each gets the command line after the program's name, and returns the exit status.
 #pragma once
 
-#include <cstdint>
-#include <filesystem>
 #include <string>
 #include <vector>
 
-#include "core/evaluation_plan.hpp"
-#include "runner/cli/train_options.hpp"
+#include "runner/cli/command_line.hpp"
+#include "runner/cli/train_request.hpp"
 
 namespace prl {
 
@@ -18,29 +16,18 @@ inline constexpr int kExitFailed = 1;
 inline constexpr int kExitUsage = 2;
 inline constexpr int kExitInterrupted = 130;
 
-struct EvaluateOptions {
-  std::vector<std::filesystem::path> policies;
-  int workers = 1;
-  std::string environment;  // empty: the one that the policy was trained on
-  int episodes = 100;
-  std::uint64_t seed = 1;
-  EvaluationAction action = EvaluationAction::kMean;
-  std::filesystem::path record;
-  EnvironmentOptions environment_options;
-  bool action_given = false;
-  ModuleChoice module = {};
-  bool first_worker_index_given = false;
-};
+inline constexpr Command kTrainCommand = {"train", "Train a policy and record its throughput and communication."};
+inline constexpr Command kEvaluateCommand = {"evaluate", "Mean return of saved policies.", "", "--policy"};
+inline constexpr Command kListCommand = {"list", "List environments, presets, algorithms and parallel modes."};
 
-struct ListOptions {
-  bool json = false;
-  bool reasons = false;
-};
+// `actor_place` is that of a spawned actor (actor_command.hpp), and empty in any other process.
+int run_train(const std::vector<std::string>& arguments, const std::string& actor_place = "");
+int run_profile(std::vector<std::string> arguments);
+int run_evaluate(const std::vector<std::string>& arguments);
+int run_list(const std::vector<std::string>& arguments);
 
-// `arguments`: the command line after the program's name, for the record and for starting again under mpirun.
-int run_train(const TrainOptions& options, const std::vector<std::string>& arguments);
-int run_profile(const TrainOptions& options, bool takes_steps);
-int run_evaluate(const EvaluateOptions& options);
-int run_list(const ListOptions& options);
+// The two parts of run_train(): for a network or a table from rollouts, and for the agents of a built-in task.
+int train_in_rounds(const TrainRequest& request, const std::string& actor_place = "");
+int train_table(const TrainRequest& request);
 
 }  // namespace prl

@@ -17,6 +17,7 @@
 #include "runner/cli/run_summary.hpp"
 #include "runner/config/keyword_arguments.hpp"
 #include "runner/config/module_choice.hpp"
+#include "runner/config/option_table.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/redaction.hpp"
@@ -29,6 +30,19 @@
 
 namespace prl {
 namespace {
+
+struct EvaluateOptions {
+  std::vector<std::filesystem::path> policies;
+  int workers = 1;
+  std::string environment;  // empty: the one that the policy was trained on
+  int episodes = 100;
+  std::uint64_t seed = 1;
+  EvaluationAction action = EvaluationAction::kMean;
+  std::filesystem::path record;
+  EnvironmentOptions environment_options;
+  ModuleChoice module;
+  Settings settings;
+};
 
 constexpr int kMostWorkers = 4096;
 // Policies of 0.8.0 and before do not say which numbers their training used. Few trainings have this many instances.
@@ -183,7 +197,7 @@ EvaluationTask task_of(Policy policy, const std::filesystem::path& path, const E
       (network.action_kind != ActionKind::kDiscrete || network.agents > 0)) {
     throw UsageError("--action epsilon-greedy is for the Discrete actions of one agent: give mean or sampled");
   }
-  if (!options.action_given && options.action == EvaluationAction::kMean &&
+  if (!options.settings.has("--action") && options.action == EvaluationAction::kMean &&
       is_atari_game(task.environment->info().name)) {
     task.action = action_on_atari(!task.policy.action_values);
   }
@@ -193,7 +207,9 @@ EvaluationTask task_of(Policy policy, const std::filesystem::path& path, const E
 std::vector<EvaluationTask> tasks_of(EvaluateOptions options, OpenEnvironments& open) {
   std::vector<Policy> policies;
   for (const std::filesystem::path& path : options.policies) policies.push_back(load_policy(path));
-  if (!options.first_worker_index_given) options.environment_options.first_worker_index = first_free_index(policies);
+  if (!options.settings.has("--first-worker-index")) {
+    options.environment_options.first_worker_index = first_free_index(policies);
+  }
   std::vector<EvaluationTask> tasks;
   for (std::size_t i = 0; i < policies.size(); ++i) {
     tasks.push_back(task_of(std::move(policies[i]), options.policies[i], options, open));
@@ -244,14 +260,34 @@ Json comparison_json(const EvaluateOptions& options, const std::vector<Evaluatio
   return json;
 }
 
+OptionList evaluate_options(EvaluateOptions& o) {
+  OptionList options;
+  const auto add_policy = [&o](const std::string&, const std::string& file) { o.policies.emplace_back(file); };
+  options.add("--policy", {"FILE", {}, add_policy}, "files written by prl train --save-policy (required)").repeating();
+  options.add("--workers", value_of(o.workers), "threads that share the episodes").range(1, kMostWorkers);
+  options.add("--env", value_of(o.environment), "environment; a Python one must be named [the policy's own]");
+  add_environment_options(options, o.environment_options, o.module);
+  options.at("--first-worker-index").help += " [above the training's]";
+  options.add("--episodes", value_of(o.episodes), "episodes of each policy").range(1);
+  options.add("--seed", value_of(o.seed), "seed of start states and samples")
+      .range(0, std::numeric_limits<std::uint64_t>::max());
+  add_action_option(options, "--action", o.action);
+  options.add("--sampled", without_member(""), "the same as --action sampled");
+  options.add("--record", value_of(o.record), "write returns and means (JSON) here");
+  return options;
+}
+
 }  // namespace
 
-int run_evaluate(const EvaluateOptions& options) {
+int run_evaluate(const std::vector<std::string>& arguments) {
+  EvaluateOptions options;
+  const std::optional<Settings> settings = read_command(kEvaluateCommand, evaluate_options(options), arguments);
+  if (!settings) return 0;
+  options.settings = *settings;
+  require(!options.policies.empty(), "--policy is required: give a file that prl train --save-policy wrote");
+  if (settings->text("--sampled") == "true") options.action = EvaluationAction::kSampled;
+  handle_interrupts();
   memory_advice() = "give fewer --episodes or --workers";
-  if (options.episodes < 1) throw UsageError("--episodes must be at least 1: give a positive number");
-  if (options.workers < 1 || options.workers > kMostWorkers) {
-    throw UsageError(fmt::format("--workers is {}: give a whole number from 1 to {}", options.workers, kMostWorkers));
-  }
   validate_module_choice(options.module);
   OpenEnvironments open;
   const std::vector<EvaluationTask> tasks = tasks_of(options, open);

@@ -1,5 +1,4 @@
-#include "runner/cli/fit_advice.hpp"
-
+// Says what to do where prl lacks an algorithm, or does not use a part of the observation.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -8,7 +7,8 @@
 #include <nlohmann/json.hpp>
 
 #include "algorithms/descriptor.hpp"
-#include "runner/cli/option_spellings.hpp"
+#include "runner/cli/configure_steps.hpp"
+#include "runner/cli/train_request.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/config/validation_parts.hpp"
 
@@ -47,12 +47,12 @@ std::string why_flattened(const RunConfiguration& c) {
          "255, or give a CNN as --network, or --images none if it is no image";
 }
 
-void warn_of_flattened_images(const TrainOptions& typed, const EnvironmentInfo& info, RunConfiguration& c) {
-  const std::string& choice = typed.base.environment_options.images;
+void warn_of_flattened_images(const Settings& typed, const EnvironmentInfo& info, RunConfiguration& c) {
+  const std::string choice = typed.text("--images");
   if (info.observation_parts.empty() || !c.module.name.empty() || choice == "none") return;
   // A saved network has settled which images are flattened.
   if (!c.checkpoint.resume.empty() || !c.initial_policy.empty()) return;
-  const bool asked_for_images = choice == "all" || typed.base.preset.ends_with("atari");
+  const bool asked_for_images = choice == "all" || typed.text("--preset").ends_with("atari");
   for (const auto& part : nlohmann::json::parse(info.observation_parts)) {
     if (part.at("kind") != "values" || (choice == "whole" && !part.at("path").empty())) continue;
     const auto shape = part.at("shape").get<std::vector<int>>();
@@ -75,9 +75,9 @@ std::string unknown_algorithm(const std::string& name) {
                      kMeasureOwnTrainer);
 }
 
-void warn_of_unused_inputs(const TrainOptions& typed, const EnvironmentInfo& info, RunConfiguration& configuration) {
+void warn_of_unused_inputs(const Settings& typed, const EnvironmentInfo& info, RunConfiguration& configuration) {
   warn_of_flattened_images(typed, info, configuration);
-  const bool asked_for_masks = typed.algorithm == "maskable-ppo" || typed.written.contains("--action-masks");
+  const bool asked_for_masks = typed.text("--algorithm") == "maskable-ppo" || typed.written.contains("--action-masks");
   if (!asked_for_masks || !configuration.environment_options.action_masks || info.masked || info.agents > 0) return;
   configuration.warnings.push_back(
       fmt::format("{} gives no action mask, so every action is allowed: prl takes the mask of discrete actions from a "

@@ -11,10 +11,12 @@
 #include "envs/multi_agent/simple_spread.hpp"
 #include "envs/registry.hpp"
 #include "envs/tabular/registry.hpp"
+#include "runner/cli/command_line.hpp"
 #include "runner/cli/commands.hpp"
+#include "runner/cli/configure.hpp"
 #include "runner/cli/gpu_survey.hpp"
-#include "runner/cli/train_options.hpp"
 #include "runner/config/cell_matrix.hpp"
+#include "runner/config/option_table.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
@@ -324,15 +326,31 @@ void print_tabular_cells() {
   }
 }
 
+// The defaults of the options of the parallel modes, as records name them.
+Json mode_options_json() {
+  Json json;
+  for (const Option& option : train_options(Training::kNetwork).rows) {
+    if (option.is_of_mode && option.is_recorded) json[option.key] = option.value.current;
+  }
+  json["schedule"] = name_of(RunConfiguration().schedule);
+  return json;
+}
+
 }  // namespace
 
-int run_list(const ListOptions& options) {
-  if (options.reasons && !options.json) {
+int run_list(const std::vector<std::string>& arguments) {
+  bool with_reasons = false;
+  bool as_json = false;
+  OptionList options;
+  options.add("--reasons", value_of(with_reasons), "every combination, and why it is unavailable").typed("");
+  options.add("--json", value_of(as_json), "as JSON, with build and machine").typed("");
+  if (!read_command(kListCommand, options, arguments)) return 0;
+  if (with_reasons && !as_json) {
     print_cells();
     print_tabular_cells();
     return 0;
   }
-  if (!options.json) {
+  if (!as_json) {
     print_environments();
     print_tables();
     print_presets();
@@ -350,7 +368,7 @@ int run_list(const ListOptions& options) {
                      {"presets", presets_json()},
                      {"known_names", known_names_json()},
                      {"modes", modes_json()},
-                     {"mode_options", mode_options_json({})},
+                     {"mode_options", mode_options_json()},
                      {"cells", cells_json()},
                      {"tables", tables_json()},
                      {"tabular_cells", tabular_cells_json()}};

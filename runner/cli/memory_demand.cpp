@@ -54,6 +54,13 @@ Demand demand_of_interpreters(const RunConfiguration& c) {
   return {kBytesEach * count, "PyTorch's interpreters", "--workers"};
 }
 
+// In round-robin order every rollout that may be queued has its own version of the weights.
+Demand demand_of_queued_weights(const RunConfiguration& c, double network_bytes) {
+  const bool keeps_versions = c.in_rotation() && c.central_learner_runs_free();
+  const double copies = keeps_versions ? static_cast<double>(c.workers) * c.queue_depth + 1 : 0.0;
+  return {network_bytes * copies, "the weights of round-robin actors", "--queue-depth or --workers"};
+}
+
 // A replay of images gets its memory as it fills, so a run that is too large would be killed hours after its start. Here
 // the demands are therefore added up.
 void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
@@ -77,6 +84,7 @@ void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
       {network * learners * (3 + c.shards), "the network", option_of_network(c)},
       demand_of_interpreters(c),
       {network * c.lag, "delayed parameters", "--lag"},
+      demand_of_queued_weights(c, network),
       {rollouts * (c.queue_depth + (capacity > 0 ? 0 : 1)), "rollouts",
        c.queue_depth > 1 ? "--steps-per-round or --queue-depth" : "--steps-per-round"},
       {capacity > 0 ? learners * (FrameStore::bytes_for(c.network.image, capacity) + 2 * beside_first_image * capacity)
@@ -111,6 +119,7 @@ void expect_memory(const RunConfiguration& configuration) {
       {{3 * network, "the network", option_of_network(c)},
        demand_of_interpreters(c),
        {network * c.lag, "delayed parameters", "--lag"},
+       demand_of_queued_weights(c, network),
        {network * c.shards, "gradients", "--shards"},
        {rollouts, "rollouts", c.episodes_per_round() > 0 ? "--episodes" : "--steps-per-round or --envs"},
        {rollouts * c.queue_depth, "queued rollouts", "--queue-depth"},

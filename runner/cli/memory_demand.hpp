@@ -2,7 +2,7 @@
 #pragma once
 
 #include "runner/config/run_configuration.hpp"
-#include "runner/tabular/tabular_configuration.hpp"
+#include "runner/config/tabular_configuration.hpp"
 
 namespace prl {
 

@@ -1,5 +1,4 @@
-#include "runner/cli/network_options.hpp"
-
+// Gives a run the module that --network names.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -9,41 +8,38 @@
 #include "algorithms/descriptor.hpp"
 #include "algorithms/networks/network_setting.hpp"
 #include "envs/external/python_module.hpp"
-#include "runner/cli/add_option.hpp"
+#include "runner/cli/configure_steps.hpp"
 #include "runner/config/keyword_arguments.hpp"
 #include "runner/config/module_choice.hpp"
 #include "runner/config/observation_entries.hpp"
+#include "runner/config/option_table.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/io/stored_module.hpp"
 
 namespace prl {
 namespace {
 
-// Whether the setting was given, and not merely to switch something off.
-bool asks_for(const TrainOptions& options, const std::string& name) {
-  const auto found = options.settings.find(name);
-  if (found == options.settings.end()) return false;
-  if (const auto* truth = std::get_if<std::optional<bool>>(&found->second)) return truth->value_or(false);
-  const auto* text = std::get_if<std::optional<std::string>>(&found->second);
-  if (text != nullptr && name == "recurrent") return text->value_or("none") != "none";
-  return std::visit([](const auto& value) { return value.has_value(); }, found->second);
+// Whether the option was given, and not merely to switch something off.
+bool asks_for(const Settings& settings, const std::string& option) {
+  const std::string text = settings.text(option);
+  return settings.has(option) && text != "false" && (option != "--recurrent" || text != "none");
 }
 
-void refuse_own_layers(const TrainOptions& options) {
-  for (const auto& setting : options.settings) {
-    const std::string& name = setting.first;
-    require(!(is_setting_of_layers(name) || name == "dueling") || !asks_for(options, name),
-            fmt::format("{} is for prl's own networks, and --network replaces them: omit it", option_name(name)));
+void refuse_own_layers(const Settings& settings) {
+  for (const Option& option : train_options(Training::kNetwork).rows) {
+    if (!is_setting_of_layers(option.setting()) && option.name != "--dueling") continue;
+    require(!asks_for(settings, option.name),
+            fmt::format("{} is for prl's own networks, and --network replaces them: omit it", option.name));
   }
 }
 
-void leave_out_layers(const TrainOptions& options, RunConfiguration& c) {
+void leave_out_layers(RunConfiguration& c) {
   NetworkSpec& network = c.network;
   require(!(network.sde || network.recurrent) || !c.checkpoint.resume.empty(),
           fmt::format("--preset {} has {}, which --network cannot have: give another --preset", c.preset,
                       network.sde ? "state-dependent exploration" : "an LSTM"));
   // Under gSDE this is the deviation of each feature's weight, which is far smaller than that of an action.
-  if (network.sde && !asks_for(options, "initial_log_std")) network.initial_log_std = 0.0F;
+  if (network.sde && !asks_for(c.settings, "--initial-log-std")) network.initial_log_std = 0.0F;
   network.hidden.clear();
   network.policy_hidden.clear();
   network.value_hidden.clear();
@@ -54,7 +50,7 @@ void leave_out_layers(const TrainOptions& options, RunConfiguration& c) {
 }
 
 // Returns the columns that hold integers and masks, and turns normalisation off if no others are left.
-std::vector<ColumnRange> limit_normalisation(const TrainOptions& options, const std::string& parts,
+std::vector<ColumnRange> limit_normalisation(const std::string& parts,
                                              const std::optional<StoredModule>& stored, RunConfiguration& c) {
   const std::vector<ObservationEntry> entries = entries_of_vector(parts, c.network);
   std::vector<ColumnRange> raw_columns;
@@ -66,7 +62,7 @@ std::vector<ColumnRange> limit_normalisation(const TrainOptions& options, const 
   }
   const bool has_real_values = raw_columns.size() < entries.size();
   if (!c.network.normalise_observations || (has_real_values && raw_columns.empty())) return {};
-  const bool asked = asks_for(options, "normalise_observations");
+  const bool asked = asks_for(c.settings, "--normalise-observations");
   if (stored && stored->normalises_observations) {
     if (stored->description.raw_columns.empty() && !raw_columns.empty()) {
       c.warnings.push_back(
@@ -104,35 +100,21 @@ void require_same_constants_in_actors(const RunConfiguration& c) {
 
 }  // namespace
 
-void add_network_options(CLI::App& command, ModuleChoice& choice) {
-  add_value(command, "--network", choice.name, "NAME", "your own PyTorch module, as py:FILE:CALLABLE");
-  const auto assign = [&choice](const CLI::results_t& given) {
-    choice.arguments = given;
-    return true;
-  };
-  command.add_option(kNetworkArgument, assign, "keyword argument of that callable")
-      ->type_name("KEY=VALUE")
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  add_value(command, "--network-threads", choice.threads, "N",
-            "PyTorch's threads in each worker; above 1, modes are not bitwise identical");
-}
-
-void check_module_options(const TrainOptions& options) {
-  const RunConfiguration& c = options.base;
+void check_module_options(const RunConfiguration& c) {
   validate_module_choice(c.module);
   if (c.module.name.empty()) return;
-  const std::string_view reason = descriptor_of(default_setting(options.algorithm)).capabilities.why_not_module;
+  const std::string_view reason = descriptor_of(c.rule).capabilities.why_not_module;
   require(reason.empty(),
           fmt::format("there is no {} with --network: {}; give --algorithm ppo, a2c, vtrace, reinforce or dqn, or {}",
-                      options.algorithm, reason, kMeasureOwnTrainer));
+                      c.algorithm(), reason, kMeasureOwnTrainer));
   require(c.collect != CollectMode::kGpu,
           "--collect gpu compiles prl's own network into a kernel: with --network give --collect serial, threads, "
           "processes or mpi");
 }
 
-void take_module(const TrainOptions& options, RunConfiguration& c) {
+void take_module(RunConfiguration& c) {
   if (c.module.name.empty()) return;
-  refuse_own_layers(options);
+  refuse_own_layers(c.settings);
   const EnvironmentInfo info = environment_of(c).info();
   require(info.agents == 0,
           fmt::format("{} is a multi-agent environment, and --network is for one agent: omit it, or {}", c.environment,
@@ -140,9 +122,9 @@ void take_module(const TrainOptions& options, RunConfiguration& c) {
   const std::string_view reason = why_not(c.algorithm(), c.network.action_kind);
   require(reason.empty(), fmt::format("there is no {} on {}: {}; give --algorithm ppo, or {}", c.algorithm(),
                                       c.environment, reason, kMeasureOwnTrainer));
-  leave_out_layers(options, c);
+  leave_out_layers(c);
   const std::optional<StoredModule> stored = stored_module_of(c);
-  const std::vector<ColumnRange> raw_columns = limit_normalisation(options, info.observation_parts, stored, c);
+  const std::vector<ColumnRange> raw_columns = limit_normalisation(info.observation_parts, stored, c);
   const ModulePurpose purpose{.observation_parts = info.observation_parts,
                               .action_space = info.action_space,
                               .action_values = !samples_actions(c),

@@ -1,12 +1,18 @@
-#include "runner/cli/preset_choice.hpp"
+// Chooses a run's preset, and fits the default one to the other options.
+#include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "algorithms/descriptor.hpp"
-#include "runner/cli/starting_checkpoint.hpp"
+#include "runner/cli/configure_steps.hpp"
+#include "runner/config/option_table.hpp"
+#include "runner/config/sb3_keywords.hpp"
 #include "runner/config/spelling.hpp"
+#include "runner/io/checkpoint_file.hpp"
 
 namespace prl {
 namespace {
@@ -21,35 +27,37 @@ RulePreset preset_named(std::string_view name, const std::vector<RulePreset>& pr
 }
 
 // The preset of the checkpoint that the run starts from, or "" if it has none of this algorithm.
-std::string preset_of_checkpoint(const TrainOptions& options) {
+std::string preset_of_checkpoint(const RunConfiguration& c) {
   std::string name;
-  read_starting_checkpoint(options.base.checkpoint, [&](const Json& header) {
-    if (header.at("settings").at("/algorithm") != options.algorithm) return;
+  const CheckpointFile* const file = starting_checkpoint(c.settings);
+  if (file == nullptr) return name;
+  file->read_header([&](const Json& header) {
+    if (header.at("settings").at("/algorithm").get<std::string>() != c.algorithm()) return;
     name = header.at("options").value("preset", "");
   });
   return name;
 }
 
 // The named preset whose network suits the observations, or "" if the default's own does.
-std::string_view preset_for_observations(const TrainOptions& options, std::string_view name,
+std::string_view preset_for_observations(const RunConfiguration& c, std::string_view name,
                                          const EnvironmentInfo& environment) {
   if (environment.image) {
-    if (!descriptor_of(default_setting(options.algorithm)).capabilities.images) return "";
+    if (!descriptor_of(c.rule).capabilities.images) return "";
     return name == kApexDefaultPreset ? "apex-atari" : "atari";
   }
-  const bool is_actor_critic = options.algorithm == "a2c" || options.algorithm == "vtrace";
-  if (options.algorithm != "ppo" && !is_actor_critic) return "";
-  const bool is_recurrent = std::get<std::optional<std::string>>(options.settings.at("recurrent")) == "lstm";
+  const bool is_actor_critic = c.algorithm() == "a2c" || c.algorithm() == "vtrace";
+  if (c.algorithm() != "ppo" && !is_actor_critic) return "";
+  const bool is_recurrent = c.settings.text("--recurrent") == "lstm";
   // With the default's own settings, A2C and V-trace stayed at chance on a task that needs memory.
   if (is_actor_critic) return is_recurrent ? "tuned" : "";
   if (is_recurrent) return "lstm";
-  const bool is_symbolic = environment.images_choice == "none" && options.base.environment_options.images == "auto";
+  const bool is_symbolic = environment.images_choice == "none" && c.settings.get<std::string>("--images").value_or("auto") == "auto";
   return is_symbolic ? "symbols" : "";
 }
 
-RulePreset fitted_default(const TrainOptions& options, std::string_view name, const EnvironmentInfo& environment,
+RulePreset fitted_default(const RunConfiguration& c, std::string_view name, const EnvironmentInfo& environment,
                           const std::vector<RulePreset>& presets) {
-  const std::string_view base = preset_for_observations(options, name, environment);
+  const std::string_view base = preset_for_observations(c, name, environment);
   RulePreset preset = preset_named(base.empty() ? name : base, presets);
   // Atari's protocol clips the rewards instead, and preset lstm normalises already.
   if (environment.clip_rewards || preset.name == "lstm") return preset;
@@ -61,7 +69,7 @@ RulePreset fitted_default(const TrainOptions& options, std::string_view name, co
     preset.network.normalise_observations = environment.fitted({}).vector_size() > 0;
   }
   // These learners cannot normalise. They take only built-in tasks, whose scales need no normalisation.
-  if (options.base.gpu_learner != GpuLearner::kAuto && options.base.gpu_learner != GpuLearner::kProcessor) {
+  if (c.gpu_learner != GpuLearner::kAuto && c.gpu_learner != GpuLearner::kProcessor) {
     preset.network.normalise_observations = false;
     preset.network.normalise_rewards = false;
   }
@@ -70,33 +78,92 @@ RulePreset fitted_default(const TrainOptions& options, std::string_view name, co
 
 int rounded_up_to_multiple(int count, int factor) { return (count - 1) / factor * factor + factor; }
 
+constexpr std::array kOnlyOfCleanRl = {"--num-envs",
+                                       "--num-steps",
+                                       "--num-minibatches",
+                                       "--update-epochs",
+                                       "--clip-coef",
+                                       "--clip-vloss",
+                                       "--anneal-lr",
+                                       "--norm-adv",
+                                       "--env-id",
+                                       "--start-e",
+                                       "--end-e",
+                                       "--train-frequency",
+                                       "--target-network-frequency"};
+
+// An option that the user wrote and that only CleanRL has, or "" if there is none.
+std::string written_cleanrl_option(const RunConfiguration& c) {
+  for (const char* name : kOnlyOfCleanRl) {
+    if (c.settings.written.contains(name)) return name;
+  }
+  return "";
+}
+
+// A hyperparameter that the user wrote under Stable-Baselines3's name and not under prl's, or "" if there is none.
+std::string written_sb3_keyword(const RunConfiguration& c) {
+  for (const Sb3Keyword& keyword : sb3_keywords()) {
+    const Option* const option = train_options(Training::kNetwork).find(option_name(keyword.name));
+    const bool is_own = keyword.name == keyword.same || (option != nullptr && option->is_hyperparameter());
+    const bool affects_learning = !keyword.only && keyword.same != "algorithm" && keyword.same != "tensorboard";
+    if (!is_own && affects_learning && c.settings.written.contains(option_name(keyword.name))) {
+      return option_name(keyword.name);
+    }
+  }
+  return "";
+}
+
+void warn_of_unsuited_preset(const RulePreset& preset, const std::vector<RulePreset>& presets,
+                             const EnvironmentInfo& environment, RunConfiguration& c) {
+  const auto suits = [&presets](std::string_view name) {
+    const auto found = std::ranges::find(presets, name, &RulePreset::name);
+    return found != presets.end() && found->caveat.empty();
+  };
+  if (!preset.caveat.empty()) {
+    const char* const remedy = suits("zoo") ? "--preset zoo has published ones" : "prl tune can search for better ones";
+    c.warnings.push_back(
+        fmt::format("--preset {} on {}: {}; {}", preset.name, c.environment, preset.caveat, remedy));
+    return;
+  }
+  if (!c.preset.empty() || !c.checkpoint.resume.empty()) return;
+  const auto warn_of = [&](const std::string& option, const char* library, const char* their_preset) {
+    if (option.empty() || !suits(their_preset)) return false;
+    c.warnings.push_back(
+        fmt::format("{0} is an option of {1}, but the other settings are those of prl's preset {2}: give --preset {3} "
+                    "for the defaults of {1}, or --preset {2} to keep these",
+                    option, library, preset.name, their_preset));
+    return true;
+  };
+  if (!environment.image && warn_of(written_cleanrl_option(c), "CleanRL", "cleanrl")) return;
+  warn_of(written_sb3_keyword(c), "Stable-Baselines3", environment.image ? "sb3-atari" : "sb3-defaults");
+}
+
 }  // namespace
 
 bool is_preset_of_library(std::string_view name) {
   return name == "zoo" || name == "cleanrl" || name.starts_with("sb3-");
 }
 
-RulePreset choose_preset(const TrainOptions& typed, const TrainOptions& options, const EnvironmentInfo& environment) {
-  const std::vector<RulePreset> presets = presets_of(options.algorithm, environment.name, environment.action_kind());
-  std::string name = typed.base.preset;
-  if (name.empty() && !options.table) name = preset_of_checkpoint(options);
+RulePreset choose_preset(const EnvironmentInfo& environment, RunConfiguration& c) {
+  const std::vector<RulePreset> presets = presets_of(c.algorithm(), environment.name, environment.action_kind());
+  std::string name = c.settings.given("--preset") ? c.preset : "";
+  if (name.empty() && !c.environment_options.table) name = preset_of_checkpoint(c);
   if (name.empty()) {
-    name = options.base.preset.empty() ? presets.front().name : options.base.preset;
-    const bool has_cnn = environment.image && descriptor_of(presets.front().setting).capabilities.images;
+    name = c.preset.empty() ? presets.front().name : c.preset;
+    const bool has_cnn = environment.image && descriptor_of(c.rule).capabilities.images;
     if (has_cnn && name == "sb3-defaults") name = "sb3-atari";
   }
-  if (is_default_preset(name)) return fitted_default(options, name, environment, presets);
-  return preset_named(name, presets);
+  RulePreset preset = is_default_preset(name) ? fitted_default(c, name, environment, presets) : preset_named(name, presets);
+  warn_of_unsuited_preset(preset, presets, environment, c);
+  return preset;
 }
 
-void fit_default_sizes(const TrainOptions& options, RulePreset& preset, RunConfiguration& configuration) {
-  RunConfiguration& c = configuration;
-  // Validation refuses counts beyond these.
-  constexpr int kMostShared = 16'777'216;
-  const auto can_share = [](int count) { return count >= 1 && count <= kMostShared; };
+void fit_default_sizes(RulePreset& preset, RunConfiguration& c) {
+  // Validation refuses other counts.
+  const auto can_share = [](int count) { return count >= 1 && count <= kMostEnvironments; };
   if (!is_default_preset(preset.name) || !can_share(c.workers) || !can_share(c.environments)) return;
   const bool needs_equal_shares = c.agreement != Agreement::kNone || c.free_running();
-  const bool has_own_count = preset.environments > 0 && !options.given.contains("--envs");
+  const bool has_own_count = preset.environments > 0 && !c.settings.has("--envs");
   if (has_own_count && (needs_equal_shares || c.workers > c.environments)) {
     c.environments = rounded_up_to_multiple(c.environments, c.workers);
   }

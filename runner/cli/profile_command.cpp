@@ -15,7 +15,9 @@
 #include "core/simulator.hpp"
 #include "envs/external/describing_interpreter.hpp"
 #include "runner/cli/commands.hpp"
+#include "runner/cli/configure.hpp"
 #include "runner/cli/replay_check.hpp"
+#include "runner/cli/train_request.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/run_record.hpp"
@@ -94,24 +96,42 @@ Json distribution(std::vector<double> seconds) {
           {"longest", seconds.back()}};
 }
 
-void write_profile(const std::string& text, const TrainOptions& options) {
-  if (options.record.empty()) {
+constexpr const char* kProfileHelp =
+    "Time single steps, resets and inference of one environment, and print JSON.\n"
+    "Usage: prl profile [OPTIONS]\n\n"
+    "It trains nothing, but takes the options that prl train --help-all lists.\n"
+    "--record FILE writes the JSON to a file, and prl advise explains its figures.\n"
+    "--no-steps only checks the options, and prints the configuration that they give.\n\n"
+    "Example:\n"
+    "  prl profile --env py:my_env.py:MyEnv --preset fast\n";
+
+void write_profile(const std::string& text, const std::filesystem::path& file) {
+  if (file.empty()) {
     fmt::print("{}", text);
   } else {
-    write_file_atomically(options.record, text);
+    write_file_atomically(file, text);
   }
 }
 
 }  // namespace
 
-int run_profile(const TrainOptions& options, bool takes_steps) {
+int run_profile(std::vector<std::string> arguments) {
+  const bool takes_steps = std::erase(arguments, "--no-steps") == 0;
+  const TrainRequest request = read_train_request(arguments);
+  if (request.asks_for_help()) {
+    fmt::print("{}", kProfileHelp);
+    return 0;
+  }
+  require(request.training != Training::kTableOfBuiltInTask,
+          "this table has no steps to profile: give --experience rollouts");
+  handle_interrupts();
   DescribingInterpreter describing;
-  RunConfiguration c = configure(options);
+  RunConfiguration c = configure(request.settings);
   if (!takes_steps) {
     if (c.network.device == Device::kCuda) take_gpu(c);  // the first inference would find that it is missing
     const Json checked = {
         {"schema_version", 1}, {"kind", "profile"}, {"rounds", c.rounds}, {"configuration", configuration_json(c)}};
-    write_profile(text_of(checked), options);
+    write_profile(text_of(checked), c.outputs.record);
     return 0;
   }
   // The advice that follows a profile tries several environments, even if this run has only one.
@@ -176,7 +196,7 @@ int run_profile(const TrainOptions& options, bool takes_steps) {
                                     {"replay_gave_up", replayed.gave_up},
                                     {"replay_seconds", replayed.seconds},
                                     {"machine", machine_json(describe_machine())}});
-  write_profile(text, options);
+  write_profile(text, c.outputs.record);
   return 0;
 }
 

@@ -7,8 +7,6 @@
 
 namespace prl {
 
-enum class ProgressStyle { kAuto, kPlain, kNone };
-
 class Progress {
  public:
   // Writes to standard error; kAuto rewrites the line if that is a terminal. `rounds_before`: done by another process,

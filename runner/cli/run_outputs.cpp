@@ -30,8 +30,8 @@ std::optional<Policy> policy_in(const std::filesystem::path& file) {
 
 }  // namespace
 
-RunOutputs::RunOutputs(const TrainOptions& options, const RunConfiguration& configuration, std::string command)
-    : options_(options),
+RunOutputs::RunOutputs(const RunConfiguration& configuration, std::string command)
+    : files_(configuration.outputs),
       configuration_(configuration),
       command_(std::move(command)),
       rounds_done_(rounds_done_before(configuration)) {
@@ -42,25 +42,25 @@ void RunOutputs::adopt_continued_files() {
   const RunConfiguration& c = configuration_;
   const Checkpoint& resumed = *c.checkpoint.resumed;
   if (same_file(c.checkpoint.resume, c.checkpoint.file)) earlier_.adopt(c.checkpoint.file);
-  const std::optional<Policy> last = policy_in(options_.save_policy);
-  if (last && resumed.has_parameters(last->parameters)) earlier_.adopt(options_.save_policy);
+  const std::optional<Policy> last = policy_in(files_.policy);
+  if (last && resumed.has_parameters(last->parameters)) earlier_.adopt(files_.policy);
   // The best return is read from the policy file, since the checkpoint may be older.
-  const std::optional<Policy> best = policy_in(options_.save_best_policy);
+  const std::optional<Policy> best = policy_in(files_.best_policy);
   if (!best || !is_saved_callable(best->environment, c.environment)) return;
   best_return_ = best->evaluation_return;
   const auto is_best = [this](const CurvePoint& point) {
     return point.evaluation && point.evaluation->mean() == best_return_;
   };
-  if (std::ranges::any_of(resumed.reached().so_far.curve, is_best)) earlier_.adopt(options_.save_best_policy);
+  if (std::ranges::any_of(resumed.reached().so_far.curve, is_best)) earlier_.adopt(files_.best_policy);
 }
 
 void RunOutputs::check() const {
-  for (const std::filesystem::path& file : {options_.record, options_.save_policy, options_.save_best_policy,
-                                            options_.trace, configuration_.checkpoint.file}) {
+  for (const std::filesystem::path& file : {files_.record, files_.policy, files_.best_policy,
+                                            files_.trace, configuration_.checkpoint.file}) {
     if (!file.empty()) check_writable(file);
   }
   const RunConfiguration& c = configuration_;
-  for (const std::filesystem::path& file : {options_.save_policy, options_.save_best_policy, c.checkpoint.file}) {
+  for (const std::filesystem::path& file : {files_.policy, files_.best_policy, c.checkpoint.file}) {
     if (!std::filesystem::exists(file)) continue;
     const std::filesystem::path previous = previous_of(file);
     check_writable(previous);
@@ -100,12 +100,12 @@ void RunOutputs::write_policy(const std::filesystem::path& file, const Policy& p
 }
 
 void RunOutputs::after_evaluation(const Evaluation& evaluation, std::span<const float> parameters) {
-  if (options_.save_best_policy.empty() || (best_return_ && evaluation.mean() <= *best_return_)) return;
+  if (files_.best_policy.empty() || (best_return_ && evaluation.mean() <= *best_return_)) return;
   if (!all_finite(parameters)) return;
   Policy best = policy_of(parameters);
   best.evaluation_return = best_return_ = evaluation.mean();
   unsaved_best_.reset();
-  if (!errors_.attempt_for_now([&] { write_policy(options_.save_best_policy, best); })) unsaved_best_ = std::move(best);
+  if (!errors_.attempt_for_now([&] { write_policy(files_.best_policy, best); })) unsaved_best_ = std::move(best);
 }
 
 void RunOutputs::after_round(long rounds_done, const TrainingResult& so_far, RoundRunner& rounds) {
@@ -148,7 +148,7 @@ void RunOutputs::save_last_checkpoint(const TrainingResult& result, RoundRunner&
 void RunOutputs::check_saved_module(std::span<const float> parameters) {
   const PythonModule* const module = python_module_of(configuration_.network);
   const bool saves =
-      !options_.save_policy.empty() || !options_.save_best_policy.empty() || !configuration_.checkpoint.file.empty();
+      !files_.policy.empty() || !files_.best_policy.empty() || !configuration_.checkpoint.file.empty();
   if (module == nullptr || !saves) return;
   ModuleDescription trained = module->description();
   try {
@@ -158,11 +158,11 @@ void RunOutputs::check_saved_module(std::span<const float> parameters) {
   } catch (const EnvironmentStopped&) {
     return;
   }
-  if (!options_.save_policy.empty()) {
+  if (!files_.policy.empty()) {
     // With the probe of the trained module, whoever loads the policy is told as well.
     Policy policy = policy_of(parameters);
     policy.network.module = std::make_shared<NetworkModule>(trained);
-    write_policy(options_.save_policy, policy);
+    write_policy(files_.policy, policy);
   }
   warnings_.push_back("--network " + trained.name +
                       ": the weights are saved, but will compute something else when they are loaded, because the "
@@ -175,17 +175,17 @@ void RunOutputs::finish(const TrainingResult& result, RoundRunner& rounds, const
   const auto may_write = [in_vain](const std::filesystem::path& file) {
     return !file.empty() && !(in_vain && std::filesystem::exists(file));
   };
-  if (rounds_done_ > 0 && may_write(options_.save_policy)) {
-    errors_.attempt([&] { write_policy(options_.save_policy, policy_of(result.parameters)); });
+  if (rounds_done_ > 0 && may_write(files_.policy)) {
+    errors_.attempt([&] { write_policy(files_.policy, policy_of(result.parameters)); });
   }
   if (rounds_done_ > 0 && may_write(configuration_.checkpoint.file)) {
     errors_.attempt([&] { save_last_checkpoint(result, rounds); });
   }
-  if (!options_.trace.empty() && !may_write(options_.trace)) withhold_trace();
-  if (unsaved_best_) errors_.attempt([&, &best = *unsaved_best_] { write_policy(options_.save_best_policy, best); });
+  if (!files_.trace.empty() && !may_write(files_.trace)) withhold_trace();
+  if (unsaved_best_) errors_.attempt([&, &best = *unsaved_best_] { write_policy(files_.best_policy, best); });
   if (error.empty() && !result.interrupted) errors_.attempt([&] { check_saved_module(result.parameters); });
   if (steps_blocked(configuration_, result, contention_.total())) contention_.advise_no_fewer_threads();
-  if (!may_write(options_.record)) return;
+  if (!may_write(files_.record)) return;
   errors_.attempt([&] {
     record_ = record_json(command_, configuration_, describe_machine(), result);
     contention_.add_to(record_);
@@ -215,7 +215,7 @@ void RunOutputs::complete_record(const std::string& error) {
   if (!changed) return;
   std::vector<std::string> arguments = configuration_.environment_options.arguments;
   arguments.insert(arguments.end(), configuration_.module.arguments.begin(), configuration_.module.arguments.end());
-  errors_.attempt([&] { write_file_atomically(options_.record, text_of(redacted_messages(record_, arguments))); });
+  errors_.attempt([&] { write_file_atomically(files_.record, text_of(redacted_messages(record_, arguments))); });
 }
 
 }  // namespace prl

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "runner/cli/contention_report.hpp"
-#include "runner/cli/train_options.hpp"
 #include "runner/io/earlier_files.hpp"
 #include "runner/io/output_errors.hpp"
 #include "runner/io/policy_file.hpp"
@@ -19,8 +18,8 @@ namespace prl {
 
 class RunOutputs {
  public:
-  // The options and the configuration must outlive this object. `command` is the command line for the record.
-  RunOutputs(const TrainOptions& options, const RunConfiguration& configuration, std::string command);
+  // The configuration must outlive this object. `command` is the command line for the record.
+  RunOutputs(const RunConfiguration& configuration, std::string command);
 
   // Throws std::runtime_error for a file that could not be written, so that no run is spent on it.
   void check() const;
@@ -49,7 +48,7 @@ class RunOutputs {
   // Throws std::runtime_error if a user's module has changed in a way that the saved files do not hold.
   void check_saved_module(std::span<const float> parameters);
 
-  const TrainOptions& options_;
+  const OutputSetting& files_;
   const RunConfiguration& configuration_;
   std::string command_;
   std::vector<std::string> warnings_;

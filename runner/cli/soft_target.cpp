@@ -1,13 +1,12 @@
-#include "runner/cli/soft_target.hpp"
-
+// Keeps DQN's soft target network from standing still.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>
 
-#include "runner/cli/preset_choice.hpp"
-#include "runner/cli/starting_checkpoint.hpp"
-#include "runner/cli/stored_settings.hpp"
+#include "runner/cli/configure.hpp"
+#include "runner/cli/configure_steps.hpp"
+#include "runner/io/checkpoint_file.hpp"
 
 namespace prl {
 namespace {
@@ -21,38 +20,44 @@ constexpr double kFewestTargetLags = 10.0;
 
 }  // namespace
 
-void settle_soft_target(const RulePreset& preset, TrainOptions& options, std::vector<std::string>& warnings) {
+std::string kept_setting_warning(std::string_view name, const std::string& stored) {
+  return fmt::format("the resumed run keeps its stored {} of {}, although a new run with these options would differ",
+                     name, stored);
+}
+
+void settle_soft_target(const RulePreset& preset, RunConfiguration& c) {
+  Settings& settings = c.settings;
   const auto* const dqn = std::get_if<DqnSetting>(&preset.setting);
-  if (dqn == nullptr || !options.settings.contains("tau")) return;
-  auto& tau = std::get<std::optional<float>>(options.settings.at("tau"));
-  if (!tau || !(*tau >= 0.0F && *tau < 1.0F)) return;
-  const CheckpointSetting& checkpoint = options.base.checkpoint;
-  const bool resumes = keeps_stored_settings(checkpoint);
+  const float tau = settings.get<float>("--tau").value_or(1.0F);
+  if (dqn == nullptr || !(tau >= 0.0F && tau < 1.0F)) return;
+  const bool resumes = keeps_stored_settings(settings);
   bool ignores_tau = false;
-  read_starting_checkpoint(checkpoint, [&](const Json& header) { ignores_tau = header.value("ignores_tau", false); });
-  if (resumes && ignores_tau) {
-    tau = 1.0F;
-    warnings.push_back(kept_setting_warning("tau", *tau));
+  if (resumes) {
+    settings.resumed->read_header([&](const Json& header) { ignores_tau = header.value("ignores_tau", false); });
+  }
+  if (ignores_tau) {
+    settings.set("--tau", 1, Source::kCheckpoint);
+    c.warnings.push_back(kept_setting_warning("tau", "1"));
     return;
   }
-  // Every setting of a resumed run counts as given, so there only the written options tell.
-  const std::set<std::string>& named = resumes ? options.written : options.given;
-  const bool is_alone = named.contains("--tau") && !named.contains("--target-interval") &&
-                        !named.contains("--polyak-steps") && !options.sb3.target_update_interval;
-  if (!is_alone || *tau == 0.0F || *tau >= kSmallTau || is_preset_of_library(preset.name)) return;
-  auto& interval = std::get<std::optional<int>>(options.settings.at("target_interval"));
-  const int updates_between = interval.value_or(dqn->target_interval);
+
+  const auto is_typed = [&settings](const char* option) {
+    return settings.given(option) && !settings.is_from(option, Source::kCheckpoint);
+  };
+  const bool is_alone = is_typed("--tau") && !is_typed("--target-interval") && !is_typed("--polyak-steps") &&
+                        !settings.has("--target-update-interval");
+  if (!is_alone || tau == 0.0F || tau >= kSmallTau || is_preset_of_library(preset.name)) return;
+  const int updates_between = settings.get<int>("--target-interval").value_or(dqn->target_interval);
   if (updates_between == 1) return;
   if (resumes) {
-    warnings.push_back(kept_setting_warning("target_interval", static_cast<float>(updates_between)));
+    c.warnings.push_back(kept_setting_warning("target_interval", std::to_string(updates_between)));
     return;
   }
-  interval = 1;
-  options.given.insert("--target-interval");
-  warnings.push_back(
+  settings.set("--target-interval", 1, Source::kImplied);
+  c.warnings.push_back(
       fmt::format("--tau {} implies --target-interval 1, since the target network would barely move with the preset's "
                   "{} updates between its moves: give --target-interval to choose",
-                  *tau, updates_between));
+                  tau, updates_between));
 }
 
 void warn_of_slow_target(RunConfiguration& configuration) {

@@ -1,5 +1,4 @@
-#include "runner/cli/tabular_command.hpp"
-
+// `prl train` for a table whose agents play a built-in task.
 #include <fmt/format.h>
 
 #include <cstdio>
@@ -8,6 +7,7 @@
 #include "parallel/host/topology.hpp"
 #include "parallel/transport/worker_died.hpp"
 #include "runner/cli/commands.hpp"
+#include "runner/cli/configure.hpp"
 #include "runner/cli/contention_report.hpp"
 #include "runner/cli/memory_demand.hpp"
 #include "runner/cli/run_summary.hpp"
@@ -66,18 +66,16 @@ std::optional<std::string> epsilon_warning(const TabularConfiguration& c) {
   return unfinished_epsilon_warning(c.setting.epsilon, static_cast<long>(c.steps), c.agents, on_policy);
 }
 
-void check_outputs(const TabularOptions& options) {
-  const std::filesystem::path& checkpoint = options.base.checkpoint.file;
-
-  if (!options.record.empty()) check_writable(options.record);
-  if (!options.save_policy.empty()) check_writable(options.save_policy);
-  if (!checkpoint.empty()) check_writable(checkpoint);
+void check_outputs(const TabularConfiguration& c) {
+  for (const std::filesystem::path& file : {c.outputs.record, c.outputs.policy, c.checkpoint.file}) {
+    if (!file.empty()) check_writable(file);
+  }
 }
 
 // Whether --save-policy names the policy that was saved with the resumed checkpoint.
-bool continues_policy(const TabularOptions& options, const TabularConfiguration& c) {
+bool continues_policy(const TabularConfiguration& c) {
   try {
-    return c.checkpoint.resumed && c.checkpoint.resumed->has_values(load_policy(options.save_policy).parameters);
+    return c.checkpoint.resumed && c.checkpoint.resumed->has_values(load_policy(c.outputs.policy).parameters);
   } catch (const UsageError&) {
     return false;
   }
@@ -85,14 +83,16 @@ bool continues_policy(const TabularOptions& options, const TabularConfiguration&
 
 }  // namespace
 
-int run_train_tabular(const TabularOptions& options, const std::vector<std::string>& arguments) {
-  const TabularConfiguration configuration = going_on(configure(options));
+int train_table(const TrainRequest& request) {
+  const TabularConfiguration configuration = going_on(configure_table(request.settings));
+  const std::vector<std::string>& arguments = request.command;
+  const OutputSetting& files = configuration.outputs;
   expect_memory(configuration);
   host_topology();  // once, before workers start and clocks run
   const TabularMode mode = mode_of(configuration);
   const int ranks = configuration.workers + mode.serving_ranks;
   check_launched_ranks(configuration.collect, configuration.workers, ranks);
-  if (launched_rank() == 0) check_outputs(options);
+  if (launched_rank() == 0) check_outputs(configuration);
   if (mode.uses_mpi && launched_ranks() == 0) start_under_mpirun(ranks, arguments, configuration.checkpoint.file);
   const bool has_few_evaluations = configuration.steps / configuration.look_every < kEvaluationsInARow;
   if (configuration.stop_at_return && has_few_evaluations && launched_rank() == 0) {
@@ -104,7 +104,7 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
   ContentionReport contention(configuration.workers, mode.uses_mpi);
   const auto tell = [&](const TabularPoint& point) {
     contention.read_if_due();
-    if (options.progress == ProgressStyle::kNone || monotonic_seconds() - last_line_seconds < kSecondsBetweenLines) {
+    if (files.progress == ProgressStyle::kNone || monotonic_seconds() - last_line_seconds < kSecondsBetweenLines) {
       return;
     }
     last_line_seconds = monotonic_seconds();
@@ -121,19 +121,19 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
     const auto may_write = [in_vain](const std::filesystem::path& file) {
       return !file.empty() && !(in_vain && std::filesystem::exists(file));
     };
-    if (result.steps > 0 && may_write(options.save_policy)) {
+    if (result.steps > 0 && may_write(files.policy)) {
       errors.attempt([&] {
-        if (!continues_policy(options, configuration)) keep_as_previous(options.save_policy);
-        save_policy(options.save_policy, greedy.of(result.values));
+        if (!continues_policy(configuration)) keep_as_previous(files.policy);
+        save_policy(files.policy, greedy.of(result.values));
       });
     }
     if (configuration.final_episodes > 0) final_evaluation = greedy.evaluate(result.values, EvaluationPurpose::kFinal);
-    if (!may_write(options.record)) return;
+    if (!may_write(files.record)) return;
     Json record = tabular_record_json(command_text(arguments), configuration, describe_machine(), result);
     if (final_evaluation) record["final_evaluation"] = final_evaluation_json(*final_evaluation, EvaluationAction::kMean);
     contention.add_to(record);
     if (warning) record["warnings"].push_back(*warning);
-    errors.attempt([&] { write_file_atomically(options.record, text_of(record)); });
+    errors.attempt([&] { write_file_atomically(files.record, text_of(record)); });
   };
   const CheckpointWatch kept(configuration.checkpoint.file);
   std::optional<TabularResult> result;
@@ -144,7 +144,7 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
   }
   if (!result) return 0;
   errors.throw_if_any();
-  if (options.progress != ProgressStyle::kNone) {
+  if (files.progress != ProgressStyle::kNone) {
     print_setting(configuration, *result);
     print_return(configuration, *result, final_evaluation);
     print_error(configuration, *result);
@@ -152,7 +152,7 @@ int run_train_tabular(const TabularOptions& options, const std::vector<std::stri
     if (configuration.gpu_kernels == GpuKernels::kHost) fmt::print("  kernels     ran on the CPU, and not on a GPU\n");
     contention.print();
     const bool in_vain = result->interrupted && result->steps == reached_before(configuration).steps;
-    if (!in_vain) print_files({options.record, options.save_policy, configuration.checkpoint.file});
+    if (!in_vain) print_files({files.record, files.policy, configuration.checkpoint.file});
   }
   return result->interrupted ? kExitInterrupted : 0;
 }

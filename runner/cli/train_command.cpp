@@ -17,6 +17,7 @@
 #include "runner/cli/actor_command.hpp"
 #include "runner/cli/auto_workers.hpp"
 #include "runner/cli/commands.hpp"
+#include "runner/cli/configure.hpp"
 #include "runner/cli/episode_phase_watch.hpp"
 #include "runner/cli/lag_report.hpp"
 #include "runner/cli/learner_report.hpp"
@@ -26,8 +27,8 @@
 #include "runner/cli/rollout_hints.hpp"
 #include "runner/cli/run_outputs.hpp"
 #include "runner/cli/run_summary.hpp"
-#include "runner/cli/soft_target.hpp"
 #include "runner/cli/tensorboard_log.hpp"
+#include "runner/cli/train_request.hpp"
 #include "runner/config/learner_choice.hpp"
 #include "runner/config/module_choice.hpp"
 #include "runner/io/checkpoint.hpp"
@@ -45,15 +46,15 @@ namespace prl {
 namespace {
 
 // Configures the run, and checks its environment on request. Under MPI only the first rank checks, since it keeps the record.
-RunConfiguration configure_and_check(const TrainOptions& options) {
-  if (!options.base.environment_options.replay_check) return going_on(configure(options));
+RunConfiguration configure_and_check(const Settings& settings, const std::string& actor_place) {
+  if (settings.text("--replay-check") != "true") return going_on(configure(settings, actor_place));
   DescribingInterpreter describing;
-  RunConfiguration c = going_on(configure(options));
+  RunConfiguration c = going_on(configure(settings, actor_place));
   const bool only_launches = mode_of(c).uses_mpi && launched_ranks() == 0 && !c.spawn.actors;
   if (only_launches || launched_rank() > 0 || !c.spawn.place.empty()) return c;
   const ReplayFindings found = check_replay(describing.release(), environment_of(c), c.environment_options, c.environments > 1);
   found.add_warnings_to(c.warnings);
-  if (options.progress != ProgressStyle::kNone) found.print_verdict();
+  if (c.outputs.progress != ProgressStyle::kNone) found.print_verdict();
   return c;
 }
 
@@ -120,61 +121,72 @@ void announce_gpu_learner(const RunConfiguration& c) {
   if (!learner.reason.empty()) fmt::print(stderr, "the learner is '{}', because {}\n", learner.name, learner.reason);
 }
 
-void announce(const TrainOptions& options, const RunConfiguration& c, const NetworkLayout& layout) {
+void announce(const RunConfiguration& c, const NetworkLayout& layout) {
   announce_gpu_learner(c);
   constexpr std::size_t kSlowToInitialise = 2'000'000;
   const bool initialises = !c.checkpoint.resumed && c.initial_policy.empty() && c.network.module == nullptr;
   if (initialises && layout.parameter_count > kSlowToInitialise) {
     fmt::print(stderr, "initialising {} parameters with orthogonal weights...\n", layout.parameter_count);
   }
-  if (c.checkpoint.resumed && c.checkpoint.file.empty() && options.save_policy.empty() &&
-      options.save_best_policy.empty()) {
+  if (c.checkpoint.resumed && c.checkpoint.file.empty() && c.outputs.policy.empty() &&
+      c.outputs.best_policy.empty()) {
     print_warning("the resumed run saves no policy: give --checkpoint or --save-policy");
   }
 }
 
+void announce_rollouts(const Settings& settings) {
+  const bool needs_them_anyway =
+      settings.has("--experience") || settings.has("--resume") || is_python_environment(settings.text("--env"));
+  if (needs_them_anyway || settings.text("--progress") == "none") return;
+  const char* const defaults = settings.has("--preset") ? "" : ", and with another default --preset";
+  fmt::print(stderr, "--workers auto learns from rollouts{}. Its table equals that of --experience rollouts.\n", defaults);
+}
+
 }  // namespace
 
-int run_train(const TrainOptions& options, const std::vector<std::string>& arguments) {
+int train_in_rounds(const TrainRequest& request, const std::string& actor_place) {
   const double begin = monotonic_seconds();
   end_with_giver_of_turns();
-  RunConfiguration configuration = configure_and_check(options);
-  if (configuration.spawn.actors && configuration.spawn.place.empty()) {
-    configuration.spawn.command = actor_command(options.parsed_words.empty() ? arguments : options.parsed_words);
+  RunConfiguration configuration = configure_and_check(request.settings, actor_place);
+  const std::vector<std::string>& arguments = request.command;
+  const OutputSetting& files = configuration.outputs;
+  const auto tensorboard = option_value<std::string>(configuration, "--tensorboard");
+  if (configuration.spawn.actors && actor_place.empty()) {
+    configuration.spawn.command = actor_command(request.whole_command);
   }
   warn_of_slow_target(configuration);
   expect_memory(configuration);
   host_topology();  // once, before workers start and clocks run
   std::optional<Checkpoint> other;
   if (!configuration.checkpoint.learner_from.empty()) other.emplace(CheckpointUse::kLearnerFrom, configuration);
-  if (!options.trace.empty() && configuration.spawn.actors)
+  if (!files.trace.empty() && configuration.spawn.actors)
     throw UsageError("--trace gathers its events from a fixed set of ranks: omit it, or --spawn-actors");
-  RunOutputs outputs(options, configuration, command_text(arguments));
+  RunOutputs outputs(configuration, command_text(arguments));
   start_where_it_runs(configuration, outputs, arguments);
-  if (!options.trace.empty()) trace_into(options.trace, launched_ranks());
+  if (!files.trace.empty()) trace_into(files.trace, launched_ranks());
   check_initial_policy(configuration);
   const NetworkLayout layout(configuration.network);
   // A spawned actor is rank 0 too, of a job of its own.
   const bool leads = launched_rank() == 0 && configuration.spawn.place.empty();
-  if (leads && options.progress != ProgressStyle::kNone) announce(options, configuration, layout);
+  if (leads && files.progress != ProgressStyle::kNone) announce(configuration, layout);
   const EnvironmentEntry& environment = environment_of(configuration);
   TrainingResult result;
   const CheckpointWatch kept(configuration.checkpoint.file);
   const auto ending = [&](const std::string& error) {
     const std::string& unwritten = outputs.errors().text();
     // Without progress, the reader is a program such as prl tune, which takes the cause from the last line.
-    const bool repeats_cause = options.progress == ProgressStyle::kNone;
+    const bool repeats_cause = files.progress == ProgressStyle::kNone;
     const std::string told = repeats_cause ? error : without_printed_cause(environment, error);
     return told + (unwritten.empty() ? "" : "; " + unwritten) + kept.way_to_go_on();
   };
   const auto train = [&](RoundRunner& rounds) {
     for (const std::string& warning : configuration.warnings) print_warning(warning);
-    Progress progress(options.progress, configuration.rounds_to_run(), configuration.warmup_rounds,
+    Progress progress(files.progress, configuration.rounds_to_run(), configuration.warmup_rounds,
                       rounds_done_before(configuration), configuration.step_budget);
     const double start_up_seconds = monotonic_seconds() - begin;
     if (other) other->hand_over_learner(rounds);
     std::optional<TensorBoardLog> board;
-    if (!options.tensorboard.empty()) board.emplace(options.tensorboard, configuration);
+    if (!tensorboard.empty()) board.emplace(tensorboard, configuration);
     EpisodePhaseWatch phases(configuration);
     std::optional<std::string> starvation;
     const auto warn_of_starvation = [&](const TrainingResult& so_far, bool last) {
@@ -230,7 +242,7 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
   outputs.complete_record(error);
   if (!error.empty()) throw std::runtime_error(ending(error));
   outputs.errors().throw_if_any();
-  if (options.progress != ProgressStyle::kNone) {
+  if (files.progress != ProgressStyle::kNone) {
     print_summary(configuration, result);
     if (accounting) print_shares(*accounting);
     print_lag(configuration, result);
@@ -242,11 +254,25 @@ int run_train(const TrainOptions& options, const std::vector<std::string>& argum
     outputs.contention().print();
     // A run that was stopped in its first round has left an earlier run's files alone.
     if (!result.interrupted || result.counted_rounds() > 0) {
-      print_files({options.record, options.save_policy, options.save_best_policy, configuration.checkpoint.file,
-                   options.trace, options.tensorboard});
+      print_files({files.record, files.policy, files.best_policy, configuration.checkpoint.file,
+                   files.trace, tensorboard});
     }
   }
   return result.interrupted ? kExitInterrupted : 0;
+}
+
+int run_train(const std::vector<std::string>& arguments, const std::string& actor_place) {
+  const TrainRequest request = read_train_request(arguments);
+  if (request.asks_for_help()) {
+    fmt::print("{}", train_help(request));
+    return 0;
+  }
+  handle_interrupts();
+  if (request.training == Training::kTableOfBuiltInTask) {
+    return train_table(request);
+  }
+  if (request.training == Training::kTableFromRollouts && actor_place.empty()) announce_rollouts(request.settings);
+  return train_in_rounds(request, actor_place);
 }
 
 }  // namespace prl

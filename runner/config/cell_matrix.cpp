@@ -1,8 +1,25 @@
 #include "runner/config/cell_matrix.hpp"
 
-#include "runner/config/mode_fields.hpp"
-
 namespace prl {
+namespace {
+
+// Every combination of the four choices, whether it can run or not.
+std::vector<ParallelMode> all_parallel_modes() {
+  std::vector<ParallelMode> modes;
+  for (const CollectMode collect : kCollectModes) {
+    for (std::size_t inference = 0; inference < kInferenceNames.size(); ++inference) {
+      for (std::size_t agreement = 0; agreement < kAgreementNames.size(); ++agreement) {
+        for (std::size_t schedule = 0; schedule < kScheduleTerms.size(); ++schedule) {
+          modes.push_back({collect, static_cast<InferencePlace>(inference), static_cast<Agreement>(agreement),
+                           static_cast<Schedule>(schedule)});
+        }
+      }
+    }
+  }
+  return modes;
+}
+
+}  // namespace
 
 RunConfiguration configuration_in(const ParallelMode& mode, std::string_view algorithm) {
   RunConfiguration c;

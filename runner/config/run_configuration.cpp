@@ -3,8 +3,17 @@
 #include <algorithm>
 
 #include "envs/registry.hpp"
+#include "runner/config/tabular_configuration.hpp"
 
 namespace prl {
+namespace {
+
+template <typename Names, typename Enumeration>
+std::string name_in(const Names& names, Enumeration value) {
+  return std::string(names.at(static_cast<std::size_t>(value)));
+}
+
+}  // namespace
 
 bool RunConfiguration::pays_step_cost(long round) const {
   const long counted = round - warmup_rounds + 1;
@@ -45,5 +54,27 @@ SegmentLayout segment_layout(const RunConfiguration& c) {
 bool samples_actions(const RunConfiguration& c) {
   return exploration_of(c.rule, c.environments).kind == Exploration::kSampled;
 }
+
+std::string name_of(CollectMode mode) { return name_in(kCollectNames, mode); }
+std::string name_of(GpuKernels kernels) { return name_in(kKernelNames, kernels); }
+std::string name_of(InferencePlace place) { return name_in(kInferenceNames, place); }
+std::string name_of(Agreement agreement) { return name_in(kAgreementNames, agreement); }
+std::string name_of(AllReduce all_reduce) { return name_in(kAllReduceNames, all_reduce); }
+std::string name_of(Broadcast broadcast) { return name_in(kBroadcastNames, broadcast); }
+std::string name_of(ServerTakes takes) { return name_in(kServerTakesNames, takes); }
+std::string name_of(Schedule schedule) {
+  constexpr std::array kInRecords = {"lock-step", "pipelined", "free-running"};
+  return kInRecords.at(static_cast<std::size_t>(schedule));
+}
+std::string term_of(Schedule schedule) { return name_in(kScheduleTerms, schedule); }
+std::string name_of(AverageSharing averages) { return name_in(kAveragesNames, averages); }
+std::string name_of(Balance balance) { return name_in(kBalanceNames, balance); }
+std::string name_of(Experience experience) { return name_in(kExperienceNames, experience); }
+std::string name_of(TableAgreement agreement) { return name_in(kTableAgreementNames, agreement); }
+std::string name_of(TabularRule rule) { return rule == TabularRule::kQLearning ? "q-learning" : "sarsa"; }
+
+std::vector<std::string_view> tabular_rule_names() { return {"q-learning", "sarsa"}; }
+
+bool is_table_algorithm(std::string_view algorithm) { return std::ranges::count(tabular_rule_names(), algorithm) > 0; }
 
 }  // namespace prl

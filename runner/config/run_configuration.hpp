@@ -23,6 +23,7 @@
 #include "parallel/transport/codec/codec_setting.hpp"
 #include "runner/config/environment_choice.hpp"
 #include "runner/config/mode_descriptor.hpp"
+#include "runner/config/settings.hpp"
 
 namespace prl {
 
@@ -63,7 +64,36 @@ enum class ServerTakes { kParameters, kGradients };
 // How an asynchronous run keeps its bound on the policy lag.
 enum class OnMaxLag { kWait, kDrop };
 
+// The names that the command line has for these choices, in the order of their enumerations.
+inline constexpr auto kCollectNames =
+    std::to_array<std::string_view>({"serial", "threads", "processes", "mpi", "gpu"});
+inline constexpr auto kKernelNames = std::to_array<std::string_view>({"device", "host"});
+inline constexpr auto kInferenceNames = std::to_array<std::string_view>({"workers", "learner"});
+inline constexpr auto kAgreementNames =
+    std::to_array<std::string_view>({"none", "all-reduce", "hogwild", "server", "gossip"});
+inline constexpr auto kServerTakesNames = std::to_array<std::string_view>({"parameters", "gradients"});
+inline constexpr auto kAllReduceNames = std::to_array<std::string_view>(
+    {"direct", "ring", "halving-doubling", "library", "shared-memory", "one-barrier", "auto"});
+inline constexpr auto kBroadcastNames = std::to_array<std::string_view>({"ranks", "hosts"});
+inline constexpr auto kAveragesNames = std::to_array<std::string_view>({"shared", "per-worker"});
+inline constexpr auto kScheduleTerms = std::to_array<std::string_view>({"sync", "pipelined", "async"});
+inline constexpr auto kBalanceNames = std::to_array<std::string_view>({"none", "speed"});
+
 inline constexpr int kRecordPoints = 4096;
+inline constexpr int kMostEnvironments = 1 << 24;
+// Above it the number of steps so far would not fit its type in a run with warm-up rounds.
+inline constexpr long kMostRunSteps = 1'000'000'000'000'000;
+
+enum class ProgressStyle { kAuto, kPlain, kNone };
+
+// What a run writes beside its checkpoint. An empty path is not written.
+struct OutputSetting {
+  std::filesystem::path record;
+  std::filesystem::path policy;
+  std::filesystem::path best_policy;
+  std::filesystem::path trace;
+  ProgressStyle progress = ProgressStyle::kAuto;
+};
 
 struct EvaluationSetting {
   int every_rounds = 0;  // 0: no evaluations during training
@@ -176,6 +206,8 @@ struct RunConfiguration {
   ExchangeOrder order = ExchangeOrder::kArrival;
   // A run of whole episodes ends once it has taken these steps, and `rounds` is only a bound. 0: it takes all rounds.
   long step_budget = 0;
+  OutputSetting outputs;
+  Settings settings;  // that the configuration was made from
 
   std::string_view algorithm() const { return name_of(rule); }
   int steps_per_environment() const { return steps_per_round / environments; }

@@ -1,45 +1,34 @@
-// The order of the checks decides which of several faults is named. That is the only reason why options of modes are named
-// here: one that is not named is checked all the same.
+// What no single option can say: the checks of their combinations. The order decides which of several faults is named.
 #include <fmt/format.h>
 
 #include <cmath>
 
 #include "algorithms/descriptor.hpp"
 #include "algorithms/networks/network_setting.hpp"
-#include "runner/config/mode_fields.hpp"
+#include "runner/config/option_table.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/config/validation_parts.hpp"
 
 namespace prl {
 namespace {
 
-void require_positive(const char* option, long value) {
-  require(value >= 1, fmt::format("--{} is {}: give a whole number of at least 1", option, value));
+// Refuses an option that has another value than its default in a mode that does not take it.
+void refuse_misplaced(const OptionList& options, const ModeDescriptor& mode) {
+  for (const Option& option : options.rows) {
+    if (option.misplaced.empty() || mode.takes(option.setting())) continue;
+    const Json& value = option.value.current;
+    if (value == train_options(Training::kNetwork).find(option.name)->value.current) continue;
+    throw UsageError(fmt::format(fmt::runtime(option.misplaced), option_text(value)));
+  }
 }
 
 void validate_counts(const RunConfiguration& c) {
-  const FieldErrors too_few = counts_below_one(c);
-  refuse_fields(too_few, {"workers"});
-  require_positive("envs", c.environments);
-  require_positive("steps", c.rounds);
-  require_positive("steps-per-round", c.steps_per_round);
-  refuse_fields(too_few, {"learner_threads", "threads_per_worker"});
-  require_positive("shards", c.shards);
-  refuse_fields(too_few, {"queue_depth"});
-  refuse_fields(too_few);
-  require(c.record_points >= 0, "--record-points is negative: give 0 (all) or a number of points");
-  require(c.lag >= 0, "--lag is negative: give 0 or a number of rounds");
-  require_positive("evaluation-episodes", c.evaluation.episodes);
-  require_positive("evaluation-threads", c.evaluation.threads);
-  require(c.warmup_rounds >= 0, "--warmup-rounds is negative: give 0 or more");
-  require(c.evaluation.every_rounds >= 0, "--evaluate-every is negative: give 0 (never) or a number of rounds");
   require(!c.evaluation.stop_at_return || c.evaluation.every_rounds > 0 || c.checkpoint.resume.empty(),
           "--stop-at-return needs evaluations, and a resumed run cannot add them: omit it, or start a new run with "
           "--evaluate-every");
   require(
       !c.evaluation.stop_at_return || (c.evaluation.every_rounds > 0 && std::isfinite(*c.evaluation.stop_at_return)),
       "--stop-at-return needs a finite number or none, and evaluations: give --evaluate-every");
-  require(c.evaluation.final_episodes >= 0, "--final-episodes is negative: give 0 (none) or more");
   require(!c.solved_return || std::isfinite(*c.solved_return),
           fmt::format("--solved-return is {}: give a number", c.solved_return.value_or(0.0)));
   const int episodes = c.episodes_per_round();
@@ -67,18 +56,15 @@ void validate_field(const SettingField& field) {
   }
 }
 
-void validate_settings(RunConfiguration c) {
+void validate_settings(RunConfiguration& c) {
   for (const SettingField& field : fields_of(c.rule)) validate_field(field);
   for (const SettingField& field : fields_of(c.network)) validate_field(field);
 }
 
-void validate_schedule(const RunConfiguration& c, const ModeDescriptor& mode, const FieldErrors& misplaced) {
-  refuse_fields(misplaced, {"lag", "publish_weights"});
+void validate_schedule(const RunConfiguration& c, const ModeDescriptor& mode) {
   require(c.publish_weights || c.lag == 0, fmt::format("--publish-weights false and --lag {}: workers that never get "
                                                        "new weights have no fixed lag; give one of them",
                                                        c.lag));
-  refuse_fields(misplaced, {"queue_depth", "spawn_actors", "averages", "max_lag"});
-  require(c.max_lag.value_or(0) >= 0, "--max-lag is negative: give 0 or more policy versions, or omit it for no bound");
   require(c.max_lag || c.on_max_lag == OnMaxLag::kWait, "--on-max-lag drop needs a bound: give --max-lag with it");
   require(!c.max_lag || c.publish_weights,
           "--publish-weights false and --max-lag: workers that never get new weights cannot keep a bound on their "
@@ -132,12 +118,9 @@ void validate_recurrence(const RunConfiguration& c, const ModeDescriptor& mode) 
       "--recurrent lstm gives every shard whole sequences, one an environment: give fewer --shards, or more --envs");
 }
 
-void validate_agreement(const RunConfiguration& c, const ModeDescriptor& mode, const FieldErrors& misplaced) {
-  refuse_fields(misplaced, {"all_reduce", "agree_every", "server_shards", "graph"});
+void validate_agreement(const RunConfiguration& c, const ModeDescriptor& mode) {
   if (mode.asynchronous) require_undirected(c.graph);
-  refuse_fields(misplaced, {"server_takes"});
   require_merge_rate(c.merge_rate_or_mean());
-  refuse_fields(misplaced, {"merge_rate", "refresh_after_merge"});
   if (mode.check_options != nullptr) mode.check_options(c);
   const Capabilities can = descriptor_of(c.rule).capabilities;
   require(
@@ -146,13 +129,11 @@ void validate_agreement(const RunConfiguration& c, const ModeDescriptor& mode, c
   if (c.codec.kind != CodecKind::kNone) {
     require(can.why_not_compressed.empty(),
             fmt::format("--codec with {}: {}; omit it", c.algorithm(), can.why_not_compressed));
-    refuse_fields(misplaced, {"codec"});
     require(c.all_reduce == AllReduce::kDirect || c.all_reduce == AllReduce::kAuto,
             fmt::format("--all-reduce {} adds gradients without decoding them, which compressed gradients do not "
                         "allow: omit it or --codec",
                         name_of(c.all_reduce)));
   }
-  refuse_fields(misplaced, {"broadcast"});
 }
 
 void validate_threads_per_worker(const RunConfiguration& c, const ModeDescriptor& mode) {
@@ -171,7 +152,6 @@ void validate_threads_per_worker(const RunConfiguration& c, const ModeDescriptor
 
 void validate_checkpoints(const RunConfiguration& c, const ModeDescriptor& mode) {
   const CheckpointSetting& checkpoint = c.checkpoint;
-  require(checkpoint.every_rounds >= 0, "--checkpoint-every is negative: give 0 (none) or a number of rounds");
   require(!checkpoint.file.empty() || checkpoint.every_rounds == 0,
           "--checkpoint-every needs a file: give --checkpoint");
   require(checkpoint.stop_after >= 0 && checkpoint.stop_after <= c.rounds,
@@ -206,8 +186,11 @@ void require_merge_rate(double rate) {
 }
 
 void validate(const RunConfiguration& c) {
+  RunConfiguration members = c;
+  const OptionList options = options_of(members);
+  options.check_ranges();
   validate_counts(c);
-  validate_settings(c);
+  validate_settings(members);
   const ModeDescriptor mode = mode_of(c);
   validate_checkpoints(c, mode);
   require(
@@ -220,13 +203,12 @@ void validate(const RunConfiguration& c) {
   validate_actions(c, mode);
   as_usage_error([&] { NetworkLayout{c.network}; });
   validate_round_size(c);
-  const FieldErrors misplaced = misplaced_options(c);
-  validate_agreement(c, mode, misplaced);
+  refuse_misplaced(options, mode);
+  validate_agreement(c, mode);
   validate_division(c, mode);
-  validate_schedule(c, mode, misplaced);
+  validate_schedule(c, mode);
   validate_stragglers(c);
   as_usage_error([&] { check_round(c.rule, c.steps_per_segment(), c.environments / mode.replicas, c.shards); });
-  refuse_fields(misplaced);
   if (mode.check_kernels != nullptr) mode.check_kernels(c);
 }
 

@@ -2,7 +2,6 @@
 
 #include "algorithms/descriptor.hpp"
 #include "core/rollouts/early_cut.hpp"
-#include "runner/config/mode_fields.hpp"
 #include "runner/config/validation_parts.hpp"
 
 namespace prl {
@@ -27,16 +26,14 @@ void validate_costs(const RunConfiguration& c) {
   require(costs_something(c), "--slow-worker multiplies a step cost, and there is none: give --step-cost");
 }
 
-void validate_grain(const RunConfiguration& c, const FieldErrors& misplaced) {
+void validate_grain(const RunConfiguration& c) {
   if (c.grain == 0) return;
   require(c.grain >= 1 && c.grain <= c.environments,
           fmt::format("--grain {} of {} environments: give a number from 1 to --envs", c.grain, c.environments));
-  refuse_fields(misplaced, {"grain"});
 }
 
-void validate_balance(const RunConfiguration& c, const FieldErrors& misplaced) {
+void validate_balance(const RunConfiguration& c) {
   if (c.balance == Balance::kNone) return;
-  refuse_fields(misplaced, {"balance"});
   require(c.threads_per_worker == 1 && c.grain == 0,
           "--balance is for workers with a range of environments each: omit --threads-per-worker and --grain");
   require(
@@ -45,11 +42,10 @@ void validate_balance(const RunConfiguration& c, const FieldErrors& misplaced) {
                   c.algorithm()));
 }
 
-void validate_early_cut(const RunConfiguration& c, const FieldErrors& misplaced) {
+void validate_early_cut(const RunConfiguration& c) {
   if (!c.cut_stragglers) return;
   require(*c.cut_stragglers > 0.0 && *c.cut_stragglers <= 1.0,
           fmt::format("--cut-stragglers is {}: give a share of the workers above 0, at most 1", *c.cut_stragglers));
-  refuse_fields(misplaced, {"cut_stragglers"});
   require(c.grain == 0 && c.balance == Balance::kNone,
           "--cut-stragglers is for workers with a range of environments each: omit --grain and --balance");
   const std::string_view reason = descriptor_of(c.rule).capabilities.why_not_partial_rounds;
@@ -88,11 +84,10 @@ bool costs_something(const RunConfiguration& c) {
 }
 
 void validate_stragglers(const RunConfiguration& c) {
-  const FieldErrors misplaced = misplaced_options(c);
   validate_costs(c);
-  validate_grain(c, misplaced);
-  validate_balance(c, misplaced);
-  validate_early_cut(c, misplaced);
+  validate_grain(c);
+  validate_balance(c);
+  validate_early_cut(c);
   validate_cost_rounds(c, mode_of(c));
 }
 

@@ -25,6 +25,16 @@ void as_usage_error(const Work& work) {
   }
 }
 
+// parse(text), for a parser that knows no options. Its std::invalid_argument becomes a UsageError that names this one.
+template <typename Parser>
+auto parse_option(const std::string& option, const std::string& text, const Parser& parse) {
+  try {
+    return parse(text);
+  } catch (const std::invalid_argument& error) {
+    throw UsageError(option + ": " + error.what());
+  }
+}
+
 // Tabular algorithms share these two checks, which throw UsageError.
 void require_undirected(GossipTopology graph);
 void require_merge_rate(double rate);

@@ -11,13 +11,13 @@
 
 #include "parallel/schedule/delayed_parameters.hpp"
 #include "runner/config/keyword_arguments.hpp"
-#include "runner/config/mode_fields.hpp"
-#include "runner/config/spelling.hpp"
+#include "runner/config/option_table.hpp"
 #include "runner/io/measured_progress.hpp"
 #include "runner/io/redaction.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/io/saved_arguments.hpp"
 #include "runner/io/stored_module.hpp"
+#include "runner/io/stored_options.hpp"
 #include "runner/loop/target_return.hpp"
 
 namespace prl {
@@ -46,88 +46,31 @@ const std::set<std::string> kOfParameters = {"/algorithm",
                                              "/hyperparameters/normalise_observations",
                                              "/hyperparameters/normalise_rewards"};
 
-const std::filesystem::path& path_for(CheckpointUse use, const RunConfiguration& c) {
-  return use == CheckpointUse::kResume ? c.checkpoint.resume : c.checkpoint.learner_from;
+Json joined_arguments(const Json& options, const char* key) {
+  const auto arguments = options.value(key, std::vector<std::string>());
+  return arguments.empty() ? Json() : Json(fmt::format("{}", fmt::join(arguments, " ")));
 }
 
-const char* option_of(CheckpointUse use) { return use == CheckpointUse::kResume ? "--resume" : "--learner-from"; }
-
-// The options of the mode that the result depends on, like "server --workers 2 --agree-every 1", or "none".
-std::string agreement_of_bits(RunConfiguration c) {
+Json header_with_options(RunConfiguration c) {
   const ModeDescriptor mode = mode_of(c);
-  if (mode.defining_options.empty()) return "none";
-  const std::vector<ModeField> fields = mode_fields_of(c);
-  std::string options = name_of(c.agreement);
-  for (const std::string_view name : mode.defining_options) {
-    const auto field = std::ranges::find(fields, name, &ModeField::name);
-    options += fmt::format(" {} {}", option_name(name), name == "schedule" ? term_of(c.schedule) : field->text());
-  }
-  return options;
-}
-
-// What a run's bits depend on: not who collects or learns, and not what its steps cost.
-Json defining_settings(const RunConfiguration& c) {
-  const Json all = redacted_configuration(configuration_json(c));
-  Json defining;
-  for (const char* name :
-       {"algorithm", "environment", "publish_weights", "shards", "environments", "steps", "steps_per_round",
-        "warmup_rounds", "seed", "solved_return", "hyperparameters", "evaluation"}) {
-    defining[name] = all.at(name);
-  }
-  // Null where they are not given, as they are in files from before there were such options.
-  const Json& arguments = all.at("environment_arguments");
-  defining["env_arg"] = arguments.empty()
-                            ? Json(nullptr)
-                            : Json(fmt::format("{}", fmt::join(arguments.get<std::vector<std::string>>(), " ")));
-  defining["network"] = all.value("network", Json());
-  const std::vector<std::string> of_network = all.value("network_arguments", std::vector<std::string>());
-  defining["network_arg"] = of_network.empty() ? Json(nullptr) : Json(fmt::format("{}", fmt::join(of_network, " ")));
-  defining["max_episode_steps"] = all.at("max_episode_steps");
-  defining["stagger_resets"] = c.stagger_resets;
-  defining["rescale_actions"] = c.environment_options.rescale_actions;
-  const EnvironmentInfo info = environment_of(c).info();
-  defining["action_masks"] = info.masked;
-  defining["images"] = info.images_choice == "whole" ? Json(nullptr) : Json(info.images_choice);
-  defining["ignore_keys"] =
-      c.environment_options.ignored_keys.empty() ? Json(nullptr) : Json(c.environment_options.ignored_keys);
-  defining["lag"] = mode_of(c).lag;
-  defining["agreement"] = agreement_of_bits(c);
-  return defining.flatten();
-}
-
-// What --resume needs beside those settings (cli/resumed_options.hpp).
-Json options_json(const RunConfiguration& c) {
-  Json options = redacted_configuration(configuration_json(c));
-  options.erase("hyperparameters");
-  options.erase("initial_policy");
-  if (!c.merge_rate) options.erase("merge_rate");
-  if (c.slow_worker >= 0) options["slow_worker"] = fmt::format("{}:{}", c.slow_worker, c.slow_factor);
-  if (c.step_budget > 0) options["step_budget"] = c.step_budget;
-  options["checkpoint_every"] = c.checkpoint.every_rounds;
-  options["record_points"] = c.record_points;
-  options["autoreset"] = c.environment_options.autoreset;
-  options["log_info"] = fmt::format("{}", fmt::join(c.environment_options.info_keys, ","));
-  options["env_timeout"] = c.environment_options.timeout_seconds;
-  options["evaluation_instances"] = c.environment_options.evaluation_instances;
-  options["first_worker_index"] = c.environment_options.first_worker_index;
-  const EnvironmentOptions& given = c.environment_options;
-  if (given.worker_index_base) options["worker_index_base"] = *given.worker_index_base;
-  if (given.instances_per_process > 0) options["instances_per_process"] = given.instances_per_process;
-  if (given.evaluation_envs > 0) options["evaluation_envs"] = given.evaluation_envs;
-  if (given.close_seconds != kDefaultCloseTimeout) options["env_close_timeout"] = given.close_seconds;
-  if (c.evaluation.stop_at_return) options["stop_at_return"] = *c.evaluation.stop_at_return;
-  return options;
+  // Exact modes all give the result of a central learner.
+  const std::string agreement = name_of(mode.defining_options.empty() ? Agreement::kNone : c.agreement);
+  Json header;
+  store_options(options_of(c), configuration_json(c), mode, agreement, header);
+  header["settings"]["/env_arg"] = joined_arguments(header["options"], "environment_arguments");
+  header["settings"]["/network_arg"] = joined_arguments(header["options"], "network_arguments");
+  if (c.step_budget > 0) header["options"]["step_budget"] = c.step_budget;
+  return header;
 }
 
 Json header_of(const RunConfiguration& c, const RunStart& reached) {
   const EnvironmentInfo info = environment_of(c).info();
-  Json header = {{"settings", defining_settings(c)},
-                 {"observation_parts", info.observation_parts},
+  Json header = header_with_options(c);
+  header.update({{"observation_parts", info.observation_parts},
                  {"action_space", info.action_space},
-                 {"options", options_json(c)},
                  {"reached", fmt::format("round {}", reached.rounds_done)},
                  {"rounds_done", reached.rounds_done},
-                 {"measured", progress_json(reached.so_far)}};
+                 {"measured", progress_json(reached.so_far)}});
   // The next restart repeats the same command.
   const bool has_own_learner = c.checkpoint.resumed && c.checkpoint.learner_from.empty();
   if (has_own_learner && c.checkpoint.resumed->ignores_tau()) header["ignores_tau"] = true;
@@ -195,13 +138,14 @@ void save_parameters_checkpoint(const std::filesystem::path& path, const RunConf
   write_with_module(path, c, header, state);
 }
 
-Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(option_of(use), path_for(use, c)) {
+Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c)
+    : file_(use == CheckpointUse::kResume ? c.settings.resumed : c.settings.learner) {
   bool extended = false;
   bool same_source = false;
   bool same_module = false;
   bool same_arguments = false;
   bool same_module_arguments = false;
-  file_.read_header([&](const Json& header) {
+  file_->read_header([&](const Json& header) {
     const Json& settings = header.at("settings");
     extended = settings.value("/steps", 0L) < c.steps();
     ignores_tau_ = header.value("ignores_tau", false);
@@ -219,52 +163,52 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c) : file_(opt
     if (c.network.module != nullptr && header.contains(Json::json_pointer("/network/probe/cases"))) same_module = true;
     parameters_only_ = header.value("parameters_only", false);
   });
-  file_.check_settings(defining_settings(c), [&](const std::string& name) {
+  file_->check_settings(header_with_options(c).at("settings"), [&](const std::string& name) {
     if (same_module && name == "/network") return true;
     if ((same_arguments && name == "/env_arg") || (same_module_arguments && name == "/network_arg")) return true;
     if (ignores_tau_ && (name.ends_with("/tau") || name.ends_with("/polyak_steps"))) return true;
     return (extended && name == "/steps") || (same_source && name == "/environment") || may_differ(name, use, c);
   });
-  file_.read_header([this](const Json& header) {
+  file_->read_header([this](const Json& header) {
     reached_ = {header.at("rounds_done").get<long>(), progress_from(header.at("measured"))};
   });
   environments_ = std::make_shared<EnvironmentStates>();
   if (use == CheckpointUse::kLearnerFrom) return;
   if (reached_.rounds_done < 0 || reached_.rounds_done > c.warmup_rounds + c.rounds)
-    file_.refuse("contradicts itself about its rounds");
+    file_->refuse("contradicts itself about its rounds");
   auto environments = std::make_shared<EnvironmentStates>();
   environments->steps = static_cast<std::uint64_t>(reached_.rounds_done * c.steps_per_environment());
-  if (const std::size_t bytes = file_.size_of(kKeptEnvironments); bytes > 0) {
+  if (const std::size_t bytes = file_->size_of(kKeptEnvironments); bytes > 0) {
     if (bytes != area(c.environments, environment_of(c).info().state_bytes)) {
       throw UsageError(fmt::format("{} holds states of another version of {}: resume it with the build that wrote it",
-                                   file_.source(), c.environment));
+                                   file_->source(), c.environment));
     }
     environments->bytes.resize(bytes);
     environments->bytes_each = bytes / static_cast<std::size_t>(c.environments);
-    file_.restore({kKeptEnvironments, 0, bytes, environments->bytes});
+    file_->restore({kKeptEnvironments, 0, bytes, environments->bytes});
     environments->recurrent.resize(area(c.environments, c.network.state_size()));
     RunState of_policy;
     if (c.network.recurrent) of_policy.add(kKeptRecurrent, std::span(environments->recurrent));
-    file_.restore(of_policy);
+    file_->restore(of_policy);
   }
   environments_ = std::move(environments);
 }
 
 void Checkpoint::restore(const RunState& state) const {
-  if (!parameters_only_) return file_.restore(state);
+  if (!parameters_only_) return file_->restore(state);
   for (const RunState::Piece& piece : state.pieces()) {
-    if (piece.name == kKeptParameters) file_.restore(piece);
+    if (piece.name == kKeptParameters) file_->restore(piece);
     // Actors that lag behind begin with the same policy.
     if (piece.name == name_of_delayed(0))
-      file_.restore({kKeptParameters, 0, file_.size_of(kKeptParameters), piece.bytes});
+      file_->restore({kKeptParameters, 0, file_->size_of(kKeptParameters), piece.bytes});
   }
 }
 
 bool Checkpoint::has_parameters(std::span<const float> acting) const {
-  const std::size_t whole = file_.size_of(kKeptParameters);
+  const std::size_t whole = file_->size_of(kKeptParameters);
   if (whole == 0 || whole < acting.size_bytes()) return false;
   std::vector<float> saved(acting.size());
-  file_.restore({kKeptParameters, 0, whole, std::as_writable_bytes(std::span(saved))});
+  file_->restore({kKeptParameters, 0, whole, std::as_writable_bytes(std::span(saved))});
   return std::ranges::equal(saved, acting);
 }
 
@@ -279,12 +223,12 @@ void Checkpoint::hand_over_learner(RoundRunner& rounds) const {
       taken.whole = rounds.parameters().size_bytes();
     }
     if (!kOfLearner.contains(taken.name)) continue;
-    if (file_.size_of(taken.name) != taken.whole) {
+    if (file_->size_of(taken.name) != taken.whole) {
       throw UsageError(
           fmt::format("{} has another {} than this run: give a checkpoint of the same network and optimiser",
-                      file_.source(), taken.name));
+                      file_->source(), taken.name));
     }
-    file_.restore(taken);
+    file_->restore(taken);
   }
 }
 

@@ -42,8 +42,8 @@ enum class CheckpointUse { kResume, kLearnerFrom };
 
 class Checkpoint {
  public:
-  // Throws UsageError where the file cannot be read, is damaged or of another format, or is of a run whose bits
-  // `configuration` does not define. Of a learner that is taken over only rule and environment have to be the same, and a
+  // Throws UsageError where the file is of a run whose bits `configuration` does not define.
+  // Of a learner that is taken over only rule and environment have to be the same, and a
   // run that takes one over goes on from its own checkpoint with other rule options and another seed if it likes.
   Checkpoint(CheckpointUse use, const RunConfiguration& configuration);
 
@@ -62,10 +62,10 @@ class Checkpoint {
   void hand_over_learner(RoundRunner& rounds) const;
   // Whether the saved parameters begin with these, as they do for a policy that was saved with the checkpoint.
   bool has_parameters(std::span<const float> acting) const;
-  void copy_to(const std::filesystem::path& path) const { file_.copy_to(path); }
+  void copy_to(const std::filesystem::path& path) const { file_->copy_to(path); }
 
  private:
-  CheckpointFile file_;
+  std::shared_ptr<const CheckpointFile> file_;
   RunStart reached_;
   bool parameters_only_ = false;
   bool ignores_tau_ = false;

@@ -11,43 +11,19 @@
 #include "device/platform/cuda_device.hpp"
 #include "envs/external/python_module.hpp"
 #include "runner/config/core_demand.hpp"
-#include "runner/config/mode_fields.hpp"
 #include "runner/config/observation_entries.hpp"
+#include "runner/config/option_table.hpp"
 #include "runner/io/build_description.hpp"
 #include "runner/io/core_layout.hpp"
 #include "runner/io/gpu_record.hpp"
 #include "runner/io/placement.hpp"
 #include "runner/io/redaction.hpp"
+#include "runner/io/stored_options.hpp"
 #include "runner/loop/target_return.hpp"
 #include "runner/process/mpi_job.hpp"
 
 namespace prl {
 namespace {
-
-// Floats as they print, not as the doubles they widen to: 0.0003, not 0.0003000000142.
-double plain(float value) { return std::stod(fmt::format("{}", value)); }
-
-Json value_json(const SettingField& field) {
-  if (auto* const* number = std::get_if<float*>(&field.value)) return plain(**number);
-  if (auto* const* count = std::get_if<int*>(&field.value)) return **count;
-  if (auto* const* truth = std::get_if<bool*>(&field.value)) return **truth;
-  if (auto* const* widths = std::get_if<std::vector<int>*>(&field.value)) return **widths;
-  if (auto* const* schedule = std::get_if<std::string*>(&field.value)) return **schedule;
-  const auto& choice = std::get<ChoiceField>(field.value);
-  return std::string(choice.names[choice.index()]);
-}
-
-Json value_json(const ModeField& field) {
-  if (auto* const* count = std::get_if<int*>(&field.value)) return **count;
-  if (auto* const* truth = std::get_if<bool*>(&field.value)) return **truth;
-  if (auto* const* number = std::get_if<std::optional<double>*>(&field.value)) {
-    return **number ? Json(***number) : Json(nullptr);
-  }
-  if (auto* const* bound = std::get_if<std::optional<int>*>(&field.value)) {
-    return **bound ? Json(***bound) : Json(nullptr);
-  }
-  return field.text();
-}
 
 Json communication_json(const CommunicationLedger& ledger) {
   Json json;
@@ -209,7 +185,7 @@ Json settings_json(RuleSetting rule, NetworkSpec network) {
   for (const auto& fields : {fields_of(rule), fields_of(network)}) {
     for (const SettingField& field : fields) {
       if (network.module != nullptr && is_setting_of_layers(field.name)) continue;
-      json[std::string(field.name)] = value_json(field);
+      json[std::string(field.name)] = value_of(field).current;
     }
   }
   return json;
@@ -223,59 +199,19 @@ Json agent_returns_json(const EnvironmentInfo& info, const Evaluation& evaluatio
   return json;
 }
 
-Json mode_options_json(RunConfiguration c) {
-  Json json;
-  for (const ModeField& field : mode_fields_of(c)) {
-    if (field.recorded) json[std::string(field.name)] = value_json(field);
-  }
-  return json;
-}
-
-Json configuration_json(const RunConfiguration& c) {
-  const int most_steps = c.environment_options.max_episode_steps;
-  Json json = {{"algorithm", std::string(c.algorithm())},
-               {"environment", c.environment},
-               {"environment_arguments", c.environment_options.keyword_arguments()},
-               {"max_episode_steps", most_steps > 0 ? Json(most_steps) : Json(nullptr)},
-               {"preset", c.preset}};
-  if (c.network.module != nullptr) {
-    json["network"] = c.module.name;
-    json["network_arguments"] = c.network.module->description().arguments;
-    json["network_threads"] = c.module.threads;
-  }
-  json.update(mode_options_json(c));
+Json configuration_json(RunConfiguration c) {
+  Json json = recorded_options(options_of(c));
   if (c.auto_workers) json["auto_workers"] = true;
-  if (!mode_of(c).takes("gpu_kernels")) json["gpu_kernels"] = nullptr;
-  json["merge_rate"] = c.merge_rate_or_mean();
-  json.update(Json{
-          {"evaluation_threads", c.evaluation.threads},
-          {"shared_evaluation", c.evaluation.shared},
-          {"shards", c.shards},
-          {"environments", c.environments},
-          {"stagger_resets", c.stagger_resets},
-          {"steps", c.steps()},
-          {"steps_per_round", c.steps_per_round},
-          {"warmup_rounds", c.warmup_rounds},
-          {"seed", c.seed},
-          {"initial_policy", c.initial_policy},
-          {"step_cost", to_string(c.step_cost)},
-          {"reset_cost", to_string(c.reset_cost)},
-          {"slow_worker", c.slow_worker < 0 ? Json(nullptr) : Json(c.slow_worker)},
-          {"slow_factor", c.slow_factor},
-          {"cost_rounds", c.cost_rounds},
-          {"solved_return", c.solved_return ? Json(*c.solved_return) : Json(nullptr)},
-          {"hyperparameters", settings_json(c.rule, c.network)},
-          {"evaluation",
-           {{"every_rounds", c.evaluation.every_rounds},
-            {"episodes", c.evaluation.episodes},
-            {"final_episodes", c.evaluation.final_episodes},
-            {"action", name_of(c.evaluation.action)}}}});
+  json["shared_evaluation"] = c.evaluation.shared;
+  json["slow_factor"] = c.slow_factor;
+  json["hyperparameters"] = settings_json(c.rule, c.network);
   return json;
 }
 
 Json redacted_configuration(Json configuration) {
   for (const char* const key : {"environment", "network", "initial_policy"}) {
-    if (configuration.contains(key)) configuration[key] = redacted(configuration[key].get<std::string>());
+    if (configuration.value(key, Json()).is_null()) continue;
+    configuration[key] = redacted(configuration[key].get<std::string>());
   }
   for (const char* const key : {"environment_arguments", "network_arguments"}) {
     if (configuration.contains(key)) configuration[key] = redacted(configuration[key].get<std::vector<std::string>>());
@@ -330,13 +266,6 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
   Json json = record_header(command, configuration_json(c), machine);
   const ModeDescriptor mode = mode_of(c);
   add_placement(json, mode.uses_mpi);
-  if (c.network.masked) json["configuration"]["action_masks"] = true;
-  if (const int each = c.environment_options.instances_per_process) json["configuration"]["instances_per_process"] = each;
-  if (!c.environment_options.ignored_keys.empty())
-    json["configuration"]["ignore_keys"] = c.environment_options.ignored_keys;
-  if (const std::string images = environment_of(c).info().images_choice; images != "whole")
-    json["configuration"]["images"] = images;
-  if (c.environment_options.rescale_actions) json["configuration"]["rescale_actions"] = true;
   if (const EnvironmentInfo info = environment_of(c).info(); !info.built_in) json["simulator"] = info.software;
   if (const PythonModule* const module = python_module_of(c.network)) {
     json["module"] = module_json(*module, mode);

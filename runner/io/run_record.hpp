@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "runner/config/option.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/io/machine.hpp"
 #include "runner/loop/training_run.hpp"
@@ -12,9 +13,6 @@
 namespace prl {
 
 inline constexpr int kSchemaVersion = 1;
-
-// Insertion-ordered, so that records read top-down.
-using Json = nlohmann::ordered_json;
 
 // What a file of a record holds. Bytes of file names that are no UTF-8 are replaced: JSON has none.
 inline std::string text_of(const Json& record) {
@@ -24,13 +22,11 @@ inline std::string text_of(const Json& record) {
 // Commit, digest of the sources, compiler, flags, libraries.
 Json build_json();
 Json machine_json(const Machine& machine);
-Json configuration_json(const RunConfiguration& configuration);
+Json configuration_json(RunConfiguration configuration);
 // These two leave out what a shared file must not hold (redaction.hpp): of the names and arguments in a configuration,
 // and of a record's error and warnings, which may quote the run's `arguments`.
 Json redacted_configuration(Json configuration);
 Json redacted_messages(Json record, const std::vector<std::string>& arguments);
-// The recorded fields of config/mode_fields.hpp by name.
-Json mode_options_json(RunConfiguration configuration);
 // All settings of rule and network by name.
 Json settings_json(RuleSetting rule, NetworkSpec network);
 

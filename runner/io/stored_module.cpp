@@ -15,8 +15,7 @@ namespace {
 
 constexpr const char* kKeptConstants = "module constants";
 
-std::optional<StoredModule> module_of_checkpoint(const char* option, const std::filesystem::path& path) {
-  const CheckpointFile file(option, path);
+std::optional<StoredModule> module_of_checkpoint(const CheckpointFile& file) {
   std::optional<StoredModule> stored;
   file.read_header([&](const Json& header) {
     if (!header.contains("network")) return;
@@ -25,15 +24,16 @@ std::optional<StoredModule> module_of_checkpoint(const char* option, const std::
   });
   if (!stored) return stored;
   std::string& constants = stored->description.constants;
-  constants.resize(file.size_of(kKeptConstants));
+  const std::size_t bytes = file.size_of(kKeptConstants);
+  if (static_cast<double>(bytes) > memory_bytes()) file.refuse("is larger than this machine's memory");
+  constants.resize(bytes);
   RunState state;
   state.add(kKeptConstants, std::span(constants));
   file.restore(state);
   return stored;
 }
 
-std::optional<StoredModule> module_of_policy(const std::string& path) {
-  const Policy policy = load_policy(path);
+std::optional<StoredModule> module_of_policy(const std::string& path, const Policy& policy) {
   if (policy.network.module == nullptr) return std::nullopt;
   return StoredModule{fmt::format("--initial-policy {}", path), policy.network.module->description(),
                       policy.network.normalise_observations, policy.parameters};
@@ -77,13 +77,10 @@ void add_module(const ModuleDescription& module, Json& header, RunState& state) 
 }
 
 std::optional<StoredModule> stored_module_of(const RunConfiguration& c) {
-  try {
-    if (!c.checkpoint.learner_from.empty()) return module_of_checkpoint("--learner-from", c.checkpoint.learner_from);
-    if (!c.checkpoint.resume.empty()) return module_of_checkpoint("--resume", c.checkpoint.resume);
-    if (!c.initial_policy.empty()) return module_of_policy(c.initial_policy);
-  } catch (const UsageError&) {
-    return std::nullopt;
-  }
+  const Settings& settings = c.settings;
+  if (settings.learner != nullptr) return module_of_checkpoint(*settings.learner);
+  if (settings.resumed != nullptr) return module_of_checkpoint(*settings.resumed);
+  if (settings.initial_policy != nullptr) return module_of_policy(c.initial_policy, *settings.initial_policy);
   return std::nullopt;
 }
 

@@ -69,9 +69,9 @@ Json keys_of_actions(const Json& space) {
   return keys;
 }
 
-TrainedSpace space_of_checkpoint(const std::filesystem::path& file) {
+TrainedSpace space_of_checkpoint(const CheckpointFile& file) {
   TrainedSpace space;
-  CheckpointFile("", file).read_header([&space](const Json& header) {
+  file.read_header([&space](const Json& header) {
     const auto setting = [&settings = header.at("settings")](const char* name, const char* otherwise) {
       const Json value = settings.value(name, Json());
       return value.is_null() ? otherwise : value.get<std::string>();
@@ -134,15 +134,12 @@ TrainedSpace trained_space_of(const Policy& policy) {
 std::vector<std::pair<std::string, TrainedSpace>> trained_spaces_of(const RunConfiguration& c) {
   std::vector<std::pair<std::string, TrainedSpace>> spaces;
   if (!is_python_environment(c.environment)) return spaces;
-  const auto add = [&spaces](const char* option, const std::filesystem::path& file, const auto& read) {
-    try {
-      if (!file.empty()) spaces.emplace_back(fmt::format("{} {}", option, file.string()), read(file));
-    } catch (const UsageError&) {  // NOLINT(bugprone-empty-catch): reported where the run opens the file
-    }
-  };
-  add("--resume", c.checkpoint.resume, space_of_checkpoint);
-  add("--learner-from", c.checkpoint.learner_from, space_of_checkpoint);
-  add("--initial-policy", c.initial_policy, [](const auto& file) { return trained_space_of(load_policy(file)); });
+  for (const auto& file : {c.settings.resumed, c.settings.learner}) {
+    if (file != nullptr) spaces.emplace_back(file->source(), space_of_checkpoint(*file));
+  }
+  if (const auto& policy = c.settings.initial_policy) {
+    spaces.emplace_back("--initial-policy " + c.initial_policy, trained_space_of(*policy));
+  }
   return spaces;
 }
 

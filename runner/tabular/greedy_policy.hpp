@@ -4,9 +4,9 @@
 #include <optional>
 #include <span>
 
+#include "runner/config/tabular_configuration.hpp"
 #include "runner/io/policy_file.hpp"
 #include "runner/loop/run_evaluation.hpp"
-#include "runner/tabular/tabular_configuration.hpp"
 
 namespace prl {
 

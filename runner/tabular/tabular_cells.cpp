@@ -156,6 +156,4 @@ std::vector<TabularCell> all_tabular_cells() {
   return cells;
 }
 
-std::vector<std::string_view> tabular_rule_names() { return {"q-learning", "sarsa"}; }
-
 }  // namespace prl

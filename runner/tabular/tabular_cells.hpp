@@ -7,7 +7,7 @@
 
 #include "algorithms/tabular/transition_source.hpp"
 #include "envs/tabular/transition_table.hpp"
-#include "runner/tabular/tabular_configuration.hpp"
+#include "runner/config/tabular_configuration.hpp"
 
 namespace prl {
 
@@ -48,8 +48,5 @@ struct TabularCell {
 TabularCell find_cell(TabularRule rule, CollectMode collect, Experience experience, TableAgreement agreement);
 
 std::vector<TabularCell> all_tabular_cells();
-
-// As --algorithm takes them.
-std::vector<std::string_view> tabular_rule_names();
 
 }  // namespace prl

@@ -8,33 +8,17 @@
 #include <vector>
 
 #include "core/numerics/digest.hpp"
-#include "runner/config/spelling.hpp"
+#include "runner/config/option_table.hpp"
+#include "runner/io/stored_options.hpp"
 #include "runner/tabular/tabular_record.hpp"
 
 namespace prl {
 namespace {
 
-// The options of the mode that the result depends on, like "server --workers 2 --local-updates 1".
-std::string agreement_of_bits(const TabularConfiguration& c) {
-  const Json all = tabular_configuration_json(c);
-  const TabularMode mode = mode_of(c);
-  std::string options = name_of(c.agreement);
-  for (const std::string_view name : mode.defining_options) {
-    const Json& value = all.at(std::string(name));
-    options += fmt::format(" {} {}", option_name(name), value.is_string() ? value.get<std::string>() : value.dump());
-  }
-  return options;
-}
-
-Json defining_settings(const TabularConfiguration& c) {
-  const Json all = tabular_configuration_json(c);
-  Json defining;
-  for (const char* name : {"algorithm", "environment", "experience", "agents", "pool", "seed", "hyperparameters"}) {
-    defining[name] = all.at(name);
-  }
-  defining["agreement"] = agreement_of_bits(c);
-  if (c.evaluation_episodes) defining["evaluation"]["episodes"] = *c.evaluation_episodes;
-  return defining.flatten();
+Json table_header(TabularConfiguration c) {
+  Json header;
+  store_options(options_of(c), tabular_configuration_json(c), mode_of(c), name_of(c.agreement), header);
+  return header;
 }
 
 Json measured_json(const TabularResult& result) {
@@ -87,31 +71,18 @@ void keep_earlier_checkpoint(const TabularParts& parts) {
 
 void write_after(const TabularParts& parts, std::uint64_t steps, double seconds, const RunState& state) {
   const TabularConfiguration& c = parts.configuration;
-  Json options = tabular_configuration_json(c);
-  options.update({{"preset", c.preset},
-                  {"look_every", c.look_every},
-                  {"stop_at_error", c.stop_at_error},
-                  {"record_points", c.record_points},
-                  {"checkpoint_every", c.checkpoint.every_looks}});
   Json measured = measured_json(parts.result);
-  if (c.final_episodes != TabularConfiguration().final_episodes) options["final_episodes"] = c.final_episodes;
-  if (c.stop_at_return) {
-    options["stop_at_return"] = *c.stop_at_return;
-    measured["evaluations_at_target"] = parts.result.evaluations_at_target;
-  }
+  if (c.stop_at_return) measured["evaluations_at_target"] = parts.result.evaluations_at_target;
   measured.update({{"steps", steps}, {"seconds", seconds}});
   // A signal brings an evaluation that the uncut run does not have, so that one must not end the run.
   measured["reached"] = parts.result.reached && !parts.stop.load();
   const std::vector<double> values = copy_of_cells<double>(parts.storage.q);
   const std::vector<float> policy(values.begin(), values.end());
   keep_earlier_checkpoint(parts);
-  write_checkpoint(c.checkpoint.file,
-                   {{"settings", defining_settings(c)},
-                    {"options", options},
-                    {"reached", fmt::format("{} steps", steps)},
-                    {"policy_checksum", digest_of(policy)},
-                    {"measured", measured}},
-                   state);
+  Json header = table_header(c);
+  header.update(
+      {{"reached", fmt::format("{} steps", steps)}, {"policy_checksum", digest_of(policy)}, {"measured", measured}});
+  write_checkpoint(c.checkpoint.file, header, state);
 }
 
 void save_shared_table(const TabularParts& parts, const std::function<void(RunState& state)>& add_more,
@@ -130,12 +101,12 @@ void save_shared_table(const TabularParts& parts, const std::function<void(RunSt
 
 }  // namespace
 
-TabularCheckpoint::TabularCheckpoint(const TabularConfiguration& c) : file_("--resume", c.checkpoint.resume) {
-  file_.check_settings(defining_settings(c), [](const std::string&) { return false; });
-  file_.read_header([this](const Json& header) { reached_ = measured_from(header.at("measured")); });
+TabularCheckpoint::TabularCheckpoint(const TabularConfiguration& c) : file_(c.settings.resumed) {
+  file_->check_settings(table_header(c).at("settings"), [](const std::string&) { return false; });
+  file_->read_header([this](const Json& header) { reached_ = measured_from(header.at("measured")); });
   const bool near_enough = !reached_.curve.empty() && reached_.curve.back().error <= c.stop_at_error;
   reached_.reached = reached_.reached && c.stop_at_error > 0.0 && near_enough;
-  file_.read_header([&](const Json& header) {
+  file_->read_header([&](const Json& header) {
     // Evaluations that reached the saved target also count for a lower one.
     const Json saved_target = header.at("options").value("stop_at_return", Json());
     if (!c.stop_at_return || saved_target.is_null() || *c.stop_at_return > saved_target.get<double>()) return;
@@ -144,13 +115,13 @@ TabularCheckpoint::TabularCheckpoint(const TabularConfiguration& c) : file_("--r
   if (reached_.evaluations_at_target >= kEvaluationsInARow) reached_.reached = true;
   if (reached_.steps > c.steps) {
     throw UsageError(
-        fmt::format("{} has {} steps, and --steps is {}: give more", file_.source(), reached_.steps, c.steps));
+        fmt::format("{} has {} steps, and --steps is {}: give more", file_->source(), reached_.steps, c.steps));
   }
 }
 
 bool TabularCheckpoint::has_values(std::span<const float> q) const {
   std::string saved;
-  file_.read_header([&saved](const Json& header) { saved = header.value("policy_checksum", ""); });
+  file_->read_header([&saved](const Json& header) { saved = header.value("policy_checksum", ""); });
   return saved == digest_of(q);
 }
 

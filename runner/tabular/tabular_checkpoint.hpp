@@ -17,18 +17,18 @@ namespace prl {
 
 class TabularCheckpoint {
  public:
-  // That of --resume. Throws UsageError where it cannot be read, is damaged, or is of another run.
+  // That of --resume. Throws UsageError where it is of another run.
   explicit TabularCheckpoint(const TabularConfiguration& configuration);
 
   // Curve, seconds and counts until then.
   const TabularResult& reached() const { return reached_; }
   // Whether the saved table is `q`, as it is for a policy that was saved with the checkpoint.
   bool has_values(std::span<const float> q) const;
-  void copy_to(const std::filesystem::path& path) const { file_.copy_to(path); }
-  void restore(const RunState& state) const { file_.restore(state); }
+  void copy_to(const std::filesystem::path& path) const { file_->copy_to(path); }
+  void restore(const RunState& state) const { file_->restore(state); }
 
  private:
-  CheckpointFile file_;
+  std::shared_ptr<const CheckpointFile> file_;
   TabularResult reached_;
 };
 

@@ -1,8 +1,10 @@
 #include "runner/tabular/tabular_record.hpp"
 
 #include "runner/config/core_demand.hpp"
+#include "runner/config/option_table.hpp"
 #include "runner/io/gpu_record.hpp"
 #include "runner/io/placement.hpp"
+#include "runner/io/stored_options.hpp"
 #include "runner/loop/target_return.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
@@ -31,44 +33,11 @@ Json lag_json(const MergeLags& lags) {
   return {{"mean", mean}, {"largest", lags.largest}, {"bins", bins}};
 }
 
-Json table_options_json(const TabularConfiguration& c) {
-  const TabularAgentSetting& setting = c.setting;
-  return {{"algorithm", name_of(setting.rule)},
-          {"environment", c.environment},
-          {"collect", name_of(c.collect)},
-          {"workers", c.workers},
-          {"experience", name_of(c.experience)},
-          {"agreement", name_of(c.agreement)},
-          {"schedule", name_of(c.schedule)},
-          {"graph", name_of(c.graph)},
-          {"local_updates", c.local_updates},
-          {"merge_rate", c.merge_rate},
-          {"refresh_after_merge", c.refresh_after_merge},
-          {"server_shards", c.server_shards},
-          {"agents", c.agents},
-          {"steps", c.steps},
-          {"batch", c.batch},
-          {"pool", c.pool},
-          {"seed", setting.seed},
-          {"step_cost", to_string(c.step_cost)},
-          {"hyperparameters",
-           {{"gamma", setting.gamma},
-            {"step_size", setting.step_size.text()},
-            {"robbins_monro", name_of(setting.step_size.robbins_monro())},
-            {"epsilon", to_string(setting.epsilon)},
-            {"subsets", setting.subsets},
-            {"replay", setting.replay_capacity},
-            {"replay_batch", setting.replay_batch},
-            {"episode_limit", setting.walk.episode_limit},
-            {"exploring_starts", setting.walk.exploring_starts}}},
-          {"evaluation", {{"look_every", c.look_every}, {"stop_at_error", c.stop_at_error}}}};
-}
-
 }  // namespace
 
-Json tabular_configuration_json(const TabularConfiguration& c) {
-  Json json = table_options_json(c);
-  if (c.collect == CollectMode::kGpu) json["gpu_kernels"] = name_of(c.gpu_kernels);
+Json tabular_configuration_json(TabularConfiguration c) {
+  Json json = recorded_options(options_of(c));
+  json["hyperparameters"]["robbins_monro"] = name_of(c.setting.step_size.robbins_monro());
   return json;
 }
 

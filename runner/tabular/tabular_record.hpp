@@ -8,7 +8,7 @@
 
 namespace prl {
 
-Json tabular_configuration_json(const TabularConfiguration& configuration);
+Json tabular_configuration_json(TabularConfiguration configuration);
 
 Json tabular_record_json(const std::string& command, const TabularConfiguration& configuration, const Machine& machine,
                          const TabularResult& result);

@@ -11,9 +11,9 @@
 #include "envs/tabular/optimal_values.hpp"
 #include "parallel/tabular/merge_lags.hpp"
 #include "parallel/transport/fault_counts.hpp"
+#include "runner/config/tabular_configuration.hpp"
 #include "runner/io/earlier_files.hpp"
 #include "runner/io/output_errors.hpp"
-#include "runner/tabular/tabular_configuration.hpp"
 
 namespace prl {
 

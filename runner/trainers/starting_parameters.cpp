@@ -32,8 +32,8 @@ bool same_network(const NetworkSpec& a, const NetworkSpec& b) {
          a.recurrent == b.recurrent && std::ranges::equal(a.images(), b.images(), &ImageShape::same_pixels);
 }
 
-Policy initial_policy(const RunConfiguration& c) {
-  Policy policy = load_policy(c.initial_policy);
+const Policy& initial_policy(const RunConfiguration& c) {
+  const Policy& policy = *c.settings.initial_policy;
   if (!is_saved_callable(policy.environment, c.environment) ||
       policy.rescaled_actions != c.environment_options.rescale_actions || policy.action_values == samples_actions(c) ||
       !same_network(policy.network, c.network)) {
@@ -55,7 +55,6 @@ Policy initial_policy(const RunConfiguration& c) {
 void copy_module_policy(const Policy& policy, const NetworkLayout& layout, std::span<float> parameters) {
   const ModuleDescription& stored = policy.network.module->description();
   const ModuleDescription& built = layout.spec.module->description();
-  require_same_tensors(stored, built, "--initial-policy", true);  // the file has been read again
   std::ranges::fill(parameters, 0.0F);
   std::ranges::copy(rearranged_tensors(stored, policy.parameters, built).parameters, parameters.begin());
   const NetworkLayout of_policy(policy.network);
@@ -82,7 +81,7 @@ void start_parameters(const RunConfiguration& c, const NetworkLayout& layout, st
   // A policy file has no critics.
   if (c.initial_policy.empty() || !layout.critics.empty()) initialise_parameters(layout, c.seed, parameters, watch);
   if (c.initial_policy.empty()) return;
-  const Policy policy = initial_policy(c);
+  const Policy& policy = initial_policy(c);
   if (policy.network.module != nullptr) return copy_module_policy(policy, layout, parameters);
   std::copy(policy.parameters.begin(), policy.parameters.end(), parameters.begin());
 }

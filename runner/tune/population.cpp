@@ -10,7 +10,7 @@ namespace {
 
 constexpr auto kExploit = static_cast<RandomPurpose>(34);
 
-double value_of(const std::optional<double>& objective) {
+double value_or_worst(const std::optional<double>& objective) {
   return objective.value_or(-std::numeric_limits<double>::infinity());
 }
 
@@ -61,7 +61,7 @@ std::vector<int> Population::ranking(int stage) const {
     if (compared_stage(m, stage) != nullptr) ranked.push_back(m);
   }
   std::stable_sort(ranked.begin(), ranked.end(), [&](int a, int b) {
-    return value_of(compared_stage(a, stage)->objective) > value_of(compared_stage(b, stage)->objective);
+    return value_or_worst(compared_stage(a, stage)->objective) > value_or_worst(compared_stage(b, stage)->objective);
   });
   return ranked;
 }

@@ -3,15 +3,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <charconv>
-#include <fstream>
 #include <iterator>
 #include <set>
 
-#include "runner/cli/train_options.hpp"
-#include "runner/config/config_file.hpp"
+#include "runner/cli/configure.hpp"
+#include "runner/cli/train_request.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/config/toml_file.hpp"
 
@@ -24,7 +22,8 @@ constexpr const char* kWanted = "a TOML file with the tables study, train and sp
 const std::set<std::string> kOwnOptions = {
     "--rounds",           "--steps",  "--stop-after",     "--record",           "--save-policy",
     "--progress",         "--help",   "--initial-policy", "--config",           "--checkpoint",
-    "--checkpoint-every", "--resume", "--learner-from",   "--save-best-policy", "--first-worker-index"};
+    "--checkpoint-every", "--resume", "--learner-from",   "--save-best-policy", "--first-worker-index",
+    "--help-all"};
 // What the parameters of a policy belong to: members of a population must have it in common.
 const std::set<std::string> kOfPolicies = {
     "--algorithm", "--env", "--preset", "--hidden", "--policy-hidden", "--value-hidden", "--trunk", "--activation",
@@ -33,8 +32,8 @@ const std::set<std::string> kOfPolicies = {
 
 class StudyReader {
  public:
-  StudyReader(const std::filesystem::path& path, Study& study)
-      : path_(path), file_(read_toml(path, kWanted)), study_(study) {}
+  StudyReader(const std::filesystem::path& path, toml::table file, Study& study)
+      : path_(path), file_(std::move(file)), study_(study) {}
 
   void read() {
     allow(file_, "", {"study", "train", "space"});
@@ -108,18 +107,21 @@ class StudyReader {
   }
 
   std::vector<std::string> known_options() const {
-    CLI::App app;
-    TrainOptions options;
-    add_train_options(app, options);
-    std::vector<std::string> names;
-    for (const CLI::Option* option : app.get_options()) {
-      if (!kOwnOptions.contains(option->get_name())) names.push_back(option->get_name());
-    }
-    std::sort(names.begin(), names.end());
+    std::vector<std::string> names = train_options(Training::kNetwork).names();
+    std::erase_if(names, [](const std::string& name) { return kOwnOptions.contains(name); });
     return names;
   }
 
-  void read_train() { study_.train = options_from_toml(path_, known_options(), "train"); }
+  void read_train() {
+    const toml::table* const table = file_["train"].as_table();
+    if (table == nullptr) return;
+    const std::vector<std::string> known = known_options();
+    const Settings settings = settings_in(*table, path_, known);
+    for (const auto& [option, entry] : settings.entries) {
+      if (std::ranges::count(known, option) == 0) throw UsageError(unknown_key(entry, known));
+      for (const std::string& text : entry.texts) study_.train.push_back(fmt::format("{}={}", option, text));
+    }
+  }
 
   void read_space() {
     const toml::table* space = file_["space"].as_table();
@@ -184,32 +186,32 @@ class StudyReader {
 
   // What no setting can mend is said before anything is run.
   void check_train() const {
-    CLI::App app;
-    TrainOptions options;
-    add_train_options(app, options);
     std::vector<std::string> words = study_.train;
+    words.insert(words.begin(), "train");
     for (const Dimension& dimension : study_.plan.space) {
       if (dimension.law == SpaceLaw::kChoice) words.push_back(dimension.option + "=" + dimension.values.front());
     }
     words.push_back(fmt::format("--rounds={}", study_.plan.rounds));
-    std::reverse(words.begin(), words.end());  // CLI11 takes them from the back.
+    TrainRequest request;
     try {
-      app.parse(words);
-    } catch (const CLI::ParseError& error) {
+      request = read_train_request(words);
+    } catch (const UsageError& error) {
       refuse("train: {}", error.what());
     }
+    if (request.training != Training::kNetwork) refuse("prl tune trains networks: give another train.algorithm");
+    const RunConfiguration asked = configuration_as_given(request.settings);
     const bool draws_choice = std::any_of(study_.plan.space.begin(), study_.plan.space.end(),
                                           [](const Dimension& d) { return d.law == SpaceLaw::kChoice; });
-    const EvaluationSetting& evaluation = options.base.evaluation;
+    const EvaluationSetting& evaluation = asked.evaluation;
     if (evaluation.every_rounds == 0 && evaluation.final_episodes == 0) {
       refuse("the study's trials are never evaluated: give train.evaluate_every or train.final_episodes");
     }
-    if (mode_of(options.base).uses_mpi) {
+    if (mode_of(asked).uses_mpi) {
       refuse(
           "train.collect is mpi: trials that run side by side cannot each start MPI ranks; use threads or processes in "
           "a trial");
     }
-    if (!draws_choice) configure(options);
+    if (!draws_choice) configure(request.settings);
   }
 
   std::filesystem::path path_;
@@ -225,9 +227,9 @@ Study read_study(const std::filesystem::path& path, SearchKind kind, int trials)
   Study study;
   study.plan.kind = kind;
   study.plan.trials = trials;
-  StudyReader(path, study).read();
-  std::ifstream file(path, std::ios::binary);
-  study.text.assign(std::istreambuf_iterator<char>(file), {});
+  TomlFile file = read_toml(path, kWanted);
+  study.text = file.text;
+  StudyReader(path, std::move(file.table), study).read();
   return study;
 }
 

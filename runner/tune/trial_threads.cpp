@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
 #include <fstream>
@@ -13,7 +12,8 @@
 #include "core/process/error_text.hpp"
 #include "parallel/transport/core_share.hpp"
 #include "runner/cli/commands.hpp"
-#include "runner/cli/option_spellings.hpp"
+#include "runner/cli/configure.hpp"
+#include "runner/cli/train_request.hpp"
 #include "runner/process/interrupt.hpp"
 
 namespace prl {
@@ -21,20 +21,16 @@ namespace {
 
 // What `prl` would do with the words in a process of its own. Throws what is wrong.
 int train(const std::vector<std::string>& words) {
-  CLI::App app;
-  TrainOptions options;
-  add_train_options(app, options);
-  std::vector<std::string> reversed(words.rbegin(),
-                                    words.rend() - 1);  // without "train"; CLI11 takes them from the back
-  app.parse(reversed);
-  const ModeDescriptor mode = mode_of(without_shorthand(options).base);
-  if (options.base.auto_workers) {
+  const TrainRequest request = read_train_request(words);
+  const RunConfiguration asked = configuration_as_given(request.settings);
+  const ModeDescriptor mode = mode_of(asked);
+  if (asked.auto_workers) {
     throw UsageError("--place threads needs trials that collect serially: omit --workers auto, or use --place processes");
   }
   if (!mode.one_worker || mode.collects_on_gpu) {
     throw UsageError("--place threads needs trials that collect serially: omit --collect, or use --place processes");
   }
-  return run_train(options, words);
+  return train_in_rounds(request);
 }
 
 // Empty if the trial ended well.

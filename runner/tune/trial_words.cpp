@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <set>
 
-#include "runner/cli/train_options.hpp"
+#include "runner/cli/configure.hpp"
+#include "runner/cli/train_request.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/tune/successive_halving.hpp"
 
@@ -22,43 +22,32 @@ std::string seed_word(const std::vector<std::string>& words, const Trial& trial)
   return fmt::format("--seed={}", seed + static_cast<std::uint64_t>(trial.stage));
 }
 
-// Whether such a run can be kept, and goes on as if it had not been cut.
-bool goes_on_whole(std::vector<std::string> words) {
-  CLI::App app;
-  TrainOptions options;
-  add_train_options(app, options);
-  std::reverse(words.begin(), words.end());  // CLI11 takes them from the back.
-  try {
-    app.parse(words);
-    return mode_of(configure(options)).optimisers_lost == 0;
-  } catch (const CLI::ParseError&) {
-    return false;
-  } catch (const UsageError&) {
-    return false;
-  }
-}
-
 // Options of the rule that change what a checkpoint has of the learner: its replay, averages and episodes under way.
 const std::set<std::string> kOfCheckpoints = {"--n-step", "--replay", "--replay-capacity", "--optimiser", "--episodes"};
 
 // Whether only such options of the rule are drawn, and the seed, that leave the form of a checkpoint as it is.
 bool keeps_form_of_checkpoint(const SettingSpace& space) {
-  CLI::App app;
-  GivenSettings given;
-  add_rule_options(app, given);
-  std::set<std::string> names = {"--seed"};
-  for (const CLI::Option* option : app.get_options()) {
-    if (!kOfCheckpoints.contains(option->get_name())) names.insert(option->get_name());
-  }
-  return std::all_of(space.begin(), space.end(), [&](const Dimension& d) { return names.contains(d.option); });
+  return std::ranges::all_of(space, [](const Dimension& drawn) {
+    const bool is_hyperparameter = train_options(Training::kNetwork).find(drawn.option)->is_hyperparameter();
+    return drawn.option == "--seed" || (is_hyperparameter && !kOfCheckpoints.contains(drawn.option));
+  });
 }
 
-// Whether the stages of such a trial can go on from checkpoints.
+// Whether the stages of such a trial can go on from checkpoints, as if it had not been cut.
 bool can_be_kept(const SearchPlan& plan, std::vector<std::string> words) {
-  words.insert(words.end(), {"--checkpoint=kept", "--checkpoint-every=1"});
-  if (plan.kind == SearchKind::kHalving) return goes_on_whole(std::move(words));
-  words.emplace_back("--learner-from=kept");
-  return keeps_form_of_checkpoint(plan.space) && goes_on_whole(std::move(words));
+  const bool copies_learners = plan.kind != SearchKind::kHalving;
+  if (copies_learners && !keeps_form_of_checkpoint(plan.space)) return false;
+  words.insert(words.begin(), "train");
+  try {
+    Settings settings = read_train_request(words).settings;
+    // These files do not exist yet, so they are named without being read.
+    settings.set("--checkpoint", "kept");
+    settings.set("--checkpoint-every", 1);
+    if (copies_learners) settings.set("--learner-from", "kept");
+    return mode_of(configure(settings)).optimisers_lost == 0;
+  } catch (const UsageError&) {
+    return false;
+  }
 }
 
 }  // namespace

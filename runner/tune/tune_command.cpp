@@ -1,8 +1,9 @@
+#include "runner/tune/tune_command.hpp"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
 #include <string_view>
@@ -10,11 +11,11 @@
 #include "core/process/warning.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
 #include "runner/cli/commands.hpp"
-#include "runner/cli/option_values.hpp"
 #include "runner/cli/return_decimals.hpp"
 #include "runner/cli/run_summary.hpp"
-#include "runner/cli/shared_options.hpp"
+#include "runner/config/option_table.hpp"
 #include "runner/config/spelling.hpp"
+#include "runner/config/validation_parts.hpp"
 #include "runner/launch/mpi_launch.hpp"
 #include "runner/process/interrupt.hpp"
 #include "runner/process/rank_errors.hpp"
@@ -23,14 +24,27 @@
 #include "runner/tune/trial_processes.hpp"
 #include "runner/tune/trial_ranks.hpp"
 #include "runner/tune/trial_threads.hpp"
-#include "runner/tune/tune_options.hpp"
 
 namespace prl {
 namespace {
 
+// Where the workers that run trials are.
+enum class TunePlace { kProcesses, kMpi, kThreads };
+
+struct TuneOptions {
+  std::filesystem::path study;
+  std::filesystem::path output;
+  SearchKind search = SearchKind::kRandom;
+  TunePlace place = TunePlace::kProcesses;
+  int workers = 1;
+  std::optional<int> trials;  // none: kTrials, or every combination of a grid
+  bool resume = false;
+  ProgressStyle progress = ProgressStyle::kAuto;
+};
+
 constexpr int kTrials = 8;
 constexpr int kMostTrials = 100'000;
-constexpr int kMostWorkers = 4096;
+constexpr int kMostTuneWorkers = 4096;
 
 std::string name_of(TunePlace place) {
   if (place == TunePlace::kThreads) return "threads";
@@ -88,8 +102,8 @@ void check(const TuneOptions& options) {
   const int trials = options.trials.value_or(kTrials);
   require(trials >= 1 && trials <= kMostTrials,
           fmt::format("--trials is {}: give a whole number from 1 to {}", trials, kMostTrials));
-  require(options.workers >= 1 && options.workers <= kMostWorkers,
-          fmt::format("--workers is {}: give a whole number from 1 to {}", options.workers, kMostWorkers));
+  require(options.workers >= 1 && options.workers <= kMostTuneWorkers,
+          fmt::format("--workers is {}: give a whole number from 1 to {}", options.workers, kMostTuneWorkers));
   require(options.search != SearchKind::kPopulation || trials >= 2,
           "--search pbt needs a population whose members copy each other: give at least 2 --trials");
   const int ranks = launched_ranks();
@@ -148,30 +162,31 @@ int run_on(TrialPlace& place, const Study& study, const TuneOptions& options,
   return best != nullptr ? 0 : kExitFailed;
 }
 
-}  // namespace
-
-void add_tune_options(CLI::App& command, TuneOptions& o) {
-  add_value(command, "--study", o.study, "FILE", "TOML file with search space and objective")->required();
-  add_value(command, "--output", o.output, "FOLDER", "folder of the study's results")->required();
-  add_choice<SearchKind>(
-      command, "--search", o.search,
-      {{"random", SearchKind::kRandom},
-       {"grid", SearchKind::kGrid},
-       {"asha", SearchKind::kHalving},
-       {"pbt", SearchKind::kPopulation}},
-      "random search, every combination of choices, asynchronous successive halving, or population based training "
-      "[random]");
-  add_value(command, "--trials", o.trials, "N", "trials, or members of a population [8; grid: every combination]");
-  add_value(command, "--workers", o.workers, "N", "trials that run at once");
-  add_choice<TunePlace>(
-      command, "--place", o.place,
-      {{"processes", TunePlace::kProcesses}, {"mpi", TunePlace::kMpi}, {"threads", TunePlace::kThreads}},
-      "where trials run [processes]");
-  command.add_flag("--resume", o.resume, "resume the study in the folder: run what is missing or failed");
-  add_progress_option(command, o.progress);
+OptionList tune_options(TuneOptions& o) {
+  OptionList options;
+  options.add("--study", value_of(o.study), "TOML file with search space and objective (required)");
+  options.add("--output", value_of(o.output), "folder of the study's results (required)").typed("FOLDER");
+  options.add("--search", choice_of(o.search, {"random", "grid", "asha", "pbt"}),
+              "random search, every combination of choices, asynchronous successive halving, or population based "
+              "training");
+  options.add("--trials", value_of(o.trials), "trials, or members of a population [8; grid: every combination]");
+  options.add("--workers", value_of(o.workers), "trials that run at once");
+  options.add("--place", choice_of(o.place, {"processes", "mpi", "threads"}), "where trials run");
+  options.add("--resume", value_of(o.resume), "resume the study in the folder: run what is missing or failed").typed("");
+  add_progress_option(options, o.progress);
+  return options;
 }
 
-int run_tune(const TuneOptions& options, const std::vector<std::string>& arguments) {
+}  // namespace
+
+int run_tune(const std::vector<std::string>& arguments) {
+  TuneOptions options;
+  const std::optional<Settings> settings = read_command(kTuneCommand, tune_options(options), arguments);
+  if (!settings) return 0;
+  for (const char* option : {"--study", "--output"}) {
+    require(settings->has(option), fmt::format("{} is required; see prl tune --help", option));
+  }
+  handle_interrupts();
   check(options);
   Study study = read_study(options.study, options.search, options.trials.value_or(kTrials));
   if (options.search == SearchKind::kGrid) study.plan.trials = trials_of_grid(options, study.plan.space);

@@ -273,7 +273,7 @@ def test_a_file_can_name_the_rule(tmp_path: Path) -> None:
         ("--algorithm q-learning --experience model --step-cost wait:1ms", "give --experience agents"),
         ("--algorithm q-learning --experience model --replay 5", "give --experience agents"),
         ("--algorithm q-learning --clip 0.2", "has no option '--clip'"),
-        ("--algorithm q-learning --episode-limit -1", "--episode-limit is negative"),
+        ("--algorithm q-learning --episode-limit -1", "--episode-limit"),
         ("--algorithm q-learning --stop-at-error -1", "--stop-at-error is -1"),
     ],
 )

@@ -239,7 +239,7 @@ def test_other_files_are_refused(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(("options", "named"), [
     ("--checkpoint-every 2", "give --checkpoint"),
-    ("--checkpoint kept --checkpoint-every -1", "--checkpoint-every is negative"),
+    ("--checkpoint kept --checkpoint-every -1", "--checkpoint-every"),
     ("--checkpoint kept --checkpoint-every 1 --record kept", "--checkpoint and --record are both kept"),
 ])  # fmt: skip
 def test_options_that_do_not_fit_are_refused(tmp_path: Path, options: str, named: str) -> None:

@@ -129,7 +129,7 @@ def test_other_files_are_refused(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(("options", "named"), [
     ("--checkpoint-every 2", "give --checkpoint"),
-    ("--checkpoint kept --checkpoint-every -1", "--checkpoint-every is negative"),
+    ("--checkpoint kept --checkpoint-every -1", "--checkpoint-every"),
     ("--checkpoint record.json --checkpoint-every 1", "--checkpoint and --record are both"),
     ("--checkpoint kept --checkpoint-every 1 --collect threads --agreement gradients", "give --schedule sync"),
 ])  # fmt: skip

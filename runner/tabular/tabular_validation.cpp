@@ -1,30 +1,22 @@
-#include "runner/tabular/tabular_configuration.hpp"
-
+// Checks the combination of a table's options.
 #include <fmt/format.h>
 
 #include <cmath>
 
 #include "envs/tabular/registry.hpp"
+#include "runner/config/option_table.hpp"
+#include "runner/config/tabular_configuration.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/tabular/tabular_cells.hpp"
 
 namespace prl {
 namespace {
 
-// Tables, pools and bins of more would not fit the counters or the memory.
-constexpr int kMostTransitions = 100'000'000;
-
-void require_between(const char* option, long value, long low, long high) {
-  require(value >= low && value <= high,
-          fmt::format("--{} is {}: give a whole number from {} to {}", option, value, low, high));
-}
-
 void validate_server(const TabularConfiguration& c, const TabularMode& mode) {
   const std::string agreement = name_of(c.agreement);
   require(mode.has_both_schedules || c.schedule == usual_schedule(c.agreement),
           fmt::format("--schedule {} with --agreement {}: it is always {}; only server and gossip have both",
                       term_of(c.schedule), agreement, term_of(usual_schedule(c.agreement))));
-  require_between("local-updates", c.local_updates, 1, 1'000'000);
   require(c.local_updates == 1 || mode.takes("local_updates"),
           fmt::format("--local-updates with --agreement {}: no worker has a table of its own; use server, gossip or "
                       "gradients",
@@ -32,7 +24,6 @@ void validate_server(const TabularConfiguration& c, const TabularMode& mode) {
   require(c.graph == GossipTopology::kRing || mode.takes("graph"),
           fmt::format("--graph {} is the topology of gossip: give --agreement gossip with it", name_of(c.graph)));
   if (mode.asynchronous) require_undirected(c.graph);
-  require_between("server-shards", c.server_shards, 1, 64);
   require(c.server_shards == 1 || mode.serving_ranks > 0,
           "--server-shards is for an asynchronous server whose MPI ranks each hold a part of the table: give --collect "
           "mpi --schedule async with it");
@@ -53,12 +44,13 @@ void validate_agents(const TabularConfiguration& c) {
   }
   require(c.step_cost.spread == StepCost::Spread::kNone,
           "--step-cost has no spread with a tabular algorithm: omit :pareto or :lognormal");
-  require_between("agents", c.agents, 1, c.collect == CollectMode::kGpu ? 1'000'000 : 10000);
+  const int most_agents = c.collect == CollectMode::kGpu ? 1'000'000 : 10'000;
+  require(c.agents >= 1 && c.agents <= most_agents,
+          fmt::format("--agents is {}: give a whole number from 1 to {}", c.agents, most_agents));
   require(c.agents % c.workers == 0,
           fmt::format("--agents {} is no multiple of --workers {}: every worker has the same number of agents; give a "
                       "multiple",
                       c.agents, c.workers));
-  require_between("replay", setting.replay_capacity, 0, kMostTransitions);
   require(setting.replay_capacity == 0 || setting.rule == TabularRule::kQLearning,
           "--replay with sarsa: its update needs the action that the present policy takes; use q-learning");
   require(
@@ -84,7 +76,6 @@ void validate_gpu_table(const TabularConfiguration& c, const TabularMode& mode) 
 
 void validate_checkpoints(const TabularConfiguration& c, const TabularMode& mode) {
   const TabularCheckpointSetting& checkpoint = c.checkpoint;
-  require(checkpoint.every_looks >= 0, "--checkpoint-every is negative: give 0 (none) or a number of evaluations");
   require(!checkpoint.file.empty() || checkpoint.every_looks == 0,
           "--checkpoint-every needs a file: give --checkpoint");
   if (checkpoint.file.empty() && checkpoint.resume.empty()) return;
@@ -97,43 +88,25 @@ void validate_checkpoints(const TabularConfiguration& c, const TabularMode& mode
 }  // namespace
 
 void validate(const TabularConfiguration& c) {
+  TabularConfiguration members = c;
+  options_of(members).check_ranges();
   const TabularMode mode = mode_of(c);
   require(mode.why_not.empty(),
           fmt::format("--algorithm {} --collect {} --experience {} --agreement {}: {}", name_of(c.setting.rule),
                       name_of(c.collect), name_of(c.experience), name_of(c.agreement), mode.why_not));
   require(is_table_name(c.environment), why_no_table(c.environment));
-  require_between("workers", c.workers, 1, 1024);
   require(
       !mode.one_worker || c.workers == 1,
       fmt::format("--collect serial has one worker, not {}: choose threads or processes, or --workers 1", c.workers));
-  require_between("batch", c.batch, 1, kMostTransitions);
-  require_between("pool", c.pool, 1, kMostTransitions);
-  require(c.look_every >= 1, "--look-every is 0: give a number of steps");
   require(
       c.setting.gamma >= 0.0 && c.setting.gamma < 1.0,
       fmt::format("--gamma is {}: Q* is found by value iteration; give a number from 0 to below 1", c.setting.gamma));
   require(c.stop_at_error >= 0.0, fmt::format("--stop-at-error is {}: give 0 (never) or more", c.stop_at_error));
-  require(c.setting.walk.episode_limit >= 0, "--episode-limit is negative: give 0 (none) or a number of steps");
-  require(c.final_episodes >= 0, "--final-episodes is negative: give 0 (none) or more");
-  require_between("evaluation-episodes", c.evaluation_episodes.value_or(1), 1, 1'000'000);
   require(std::isfinite(c.stop_at_return.value_or(0.0)), "--stop-at-return needs a finite number");
   validate_gpu_table(c, mode);
   validate_server(c, mode);
   validate_agents(c);
   validate_checkpoints(c, mode);
-}
-
-std::string name_of(TabularRule rule) { return rule == TabularRule::kQLearning ? "q-learning" : "sarsa"; }
-
-std::string name_of(Experience experience) {
-  if (experience == Experience::kAgents) return "agents";
-  return experience == Experience::kModel ? "model" : "pool";
-}
-
-std::string name_of(TableAgreement agreement) {
-  constexpr std::array kNames = {"none",   "partition", "shared",     "all-reduce",
-                                 "gossip", "server",    "experience", "gradients"};
-  return kNames.at(static_cast<std::size_t>(agreement));
 }
 
 }  // namespace prl

@@ -26,6 +26,10 @@ inline constexpr std::array kTableAgreements = {
     TableAgreement::kNone,   TableAgreement::kPartition, TableAgreement::kShared,     TableAgreement::kAllReduce,
     TableAgreement::kGossip, TableAgreement::kServer,    TableAgreement::kExperience, TableAgreement::kGradients};
 
+inline constexpr auto kExperienceNames = std::to_array<std::string_view>({"agents", "model", "pool"});
+inline constexpr auto kTableAgreementNames = std::to_array<std::string_view>(
+    {"none", "partition", "shared", "all-reduce", "gossip", "server", "experience", "gradients"});
+
 class TabularCheckpoint;
 
 // Where and how often a run is kept, and from where it goes on.
@@ -68,6 +72,8 @@ struct TabularConfiguration {
   GpuKernels gpu_kernels = GpuKernels::kDevice;
   std::string preset = std::string(kDefaultOfAgents.name);
   std::optional<int> evaluation_episodes = {};  // if given, every evaluation plays the greedy policy
+  OutputSetting outputs;
+  Settings settings;  // that the configuration was made from
 
   bool oversubscribed(int usable_cores) const {
     return workers > usable_cores && step_cost.kind != StepCost::Kind::kWait;
@@ -95,6 +101,10 @@ Schedule usual_schedule(TableAgreement agreement);
 
 // Checks ranges and the combination; throws UsageError.
 void validate(const TabularConfiguration& configuration);
+
+// As --algorithm takes them.
+std::vector<std::string_view> tabular_rule_names();
+bool is_table_algorithm(std::string_view algorithm);
 
 std::string name_of(TabularRule rule);
 std::string name_of(Experience experience);
