@@ -94,7 +94,8 @@ void register_cpu_modes(const Settings& serial, const std::string& suffix) {
   std::erase_if(even_counts, [environments](int workers) { return environments % workers != 0; });
   const std::string algorithm = serial.text("--algorithm");
   for (const auto collect : {CollectMode::kSerial, CollectMode::kThreads, CollectMode::kProcesses, CollectMode::kMpi}) {
-    const std::string stem = algorithm + "/round/" + name_of(collect) + (is_table_algorithm(algorithm) ? "_rollouts" : "");
+    const std::string stem =
+        algorithm + "/round/" + name_of(collect) + (is_table_algorithm(algorithm) ? "_rollouts" : "");
     for (const int workers : counts_of(collect)) {
       Settings options = serial;
       give_mode({.collect = collect}, workers, options);

@@ -45,7 +45,7 @@ std::vector<std::string> with_known_names(const std::vector<std::string>& argume
 
 CLI::Option* add_to_parser(const Command& command, const Option& option, CLI::App& parser) {
   if (option.value.type.empty()) return parser.add_flag(option.name == "--help" ? "-h,--help" : option.name);
-  if (option.name != command.positional) return parser.add_option(option.name);
+  if (option.name != command.positional) return parser.add_option(option.name)->type_name(option.value.type);
   return parser.add_option(option.name + ",words")->expected(1, -1)->allow_extra_args();
 }
 

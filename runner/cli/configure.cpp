@@ -80,7 +80,8 @@ void choose_autograd(RunConfiguration& c) {
     const auto& choice = std::get<ChoiceField>(field.value);
     const bool is_typed = c.settings.given("--backpropagation") && c.checkpoint.resume.empty();
     if (is_typed && choice.index() != kAutograd) {
-      throw UsageError("--backpropagation flat has its layers and convolutions only on the CPU: omit it, or --device cuda");
+      throw UsageError(
+          "--backpropagation flat has its layers and convolutions only on the CPU: omit it, or --device cuda");
     }
     choice.choose(kAutograd);
   }
@@ -91,8 +92,8 @@ void give_each_worker_an_environment(RunConfiguration& c) {
   if (c.environments != 1 || c.workers <= 1) return;
   c.environments = c.workers;
   c.warnings.push_back(fmt::format(
-      "--preset {} has one environment, so the run takes one for each of its {} workers: give --envs to choose", c.preset,
-      c.workers));
+      "--preset {} has one environment, so the run takes one for each of its {} workers: give --envs to choose",
+      c.preset, c.workers));
 }
 
 // Job scripts often set these variables to all of the job's cores, and every worker's Python inherits them.
@@ -147,8 +148,9 @@ void set_length(RulePreset preset, const EnvironmentInfo& info, RunConfiguration
     preset.steps_per_round = ((preset.steps_per_round - 1) / c.environments + 1) * c.environments;
   }
   // A preset may have rounds of a single step.
-  preset.steps_per_round = c.settings.get<int>("--steps-per-round").value_or(
-      preset.environments > 0 ? std::max(preset.steps_per_round, c.environments) : preset.steps_per_round);
+  preset.steps_per_round = c.settings.get<int>("--steps-per-round")
+                               .value_or(preset.environments > 0 ? std::max(preset.steps_per_round, c.environments)
+                                                                 : preset.steps_per_round);
   if (preset.steps_per_round < 1) throw UsageError("--steps-per-round must be at least 1: give a positive number");
   const long steps = steps_per_round(preset, info);
   if (steps > kMostStepsOfRound) {
@@ -194,8 +196,7 @@ void warn_of_unused_layers(RunConfiguration& c) {
 
 // What "auto" means beside the other options. Those that no CNN has go on with flattened Dicts, as they always have.
 std::string images_beside(const RunConfiguration& c) {
-  const bool has_cnn = descriptor_of(c.rule).capabilities.images &&
-                       !c.settings.get<bool>("--sde").value_or(false);
+  const bool has_cnn = descriptor_of(c.rule).capabilities.images && !c.settings.get<bool>("--sde").value_or(false);
   if (!has_cnn) return "flat";
   return c.preset.ends_with("atari") ? "all" : "auto";
 }
@@ -322,9 +323,10 @@ RunConfiguration configure(const Settings& settings, const std::string& actor_pl
   RunConfiguration c = configuration_as_given(settings);
   c.spawn.place = actor_place;
   const bool is_table = c.environment_options.table;
-  require(c.preset != "sb3-defaults" || settings.has("--preset") || find_sb3_keyword(c.algorithm(), "policy") != nullptr,
-          fmt::format("--policy takes the defaults of Stable-Baselines3, which has no {}: omit it, or give a --preset",
-                      c.algorithm()));
+  require(
+      c.preset != "sb3-defaults" || settings.has("--preset") || find_sb3_keyword(c.algorithm(), "policy") != nullptr,
+      fmt::format("--policy takes the defaults of Stable-Baselines3, which has no {}: omit it, or give a --preset",
+                  c.algorithm()));
   require(c.outputs.best_policy.empty() || c.evaluation.every_rounds > 0 || c.evaluation.final_episodes > 0,
           "--save-best-policy needs evaluations: give --evaluate-every");
   if (is_table) prepare_table_from_rollouts(c);

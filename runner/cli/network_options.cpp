@@ -50,8 +50,8 @@ void leave_out_layers(RunConfiguration& c) {
 }
 
 // Returns the columns that hold integers and masks, and turns normalisation off if no others are left.
-std::vector<ColumnRange> limit_normalisation(const std::string& parts,
-                                             const std::optional<StoredModule>& stored, RunConfiguration& c) {
+std::vector<ColumnRange> limit_normalisation(const std::string& parts, const std::optional<StoredModule>& stored,
+                                             RunConfiguration& c) {
   const std::vector<ObservationEntry> entries = entries_of_vector(parts, c.network);
   std::vector<ColumnRange> raw_columns;
   std::vector<std::string> raw_names;

@@ -51,7 +51,8 @@ std::string_view preset_for_observations(const RunConfiguration& c, std::string_
   // With the default's own settings, A2C and V-trace stayed at chance on a task that needs memory.
   if (is_actor_critic) return is_recurrent ? "tuned" : "";
   if (is_recurrent) return "lstm";
-  const bool is_symbolic = environment.images_choice == "none" && c.settings.get<std::string>("--images").value_or("auto") == "auto";
+  const bool is_symbolic =
+      environment.images_choice == "none" && c.settings.get<std::string>("--images").value_or("auto") == "auto";
   return is_symbolic ? "symbols" : "";
 }
 
@@ -121,8 +122,7 @@ void warn_of_unsuited_preset(const RulePreset& preset, const std::vector<RulePre
   };
   if (!preset.caveat.empty()) {
     const char* const remedy = suits("zoo") ? "--preset zoo has published ones" : "prl tune can search for better ones";
-    c.warnings.push_back(
-        fmt::format("--preset {} on {}: {}; {}", preset.name, c.environment, preset.caveat, remedy));
+    c.warnings.push_back(fmt::format("--preset {} on {}: {}; {}", preset.name, c.environment, preset.caveat, remedy));
     return;
   }
   if (!c.preset.empty() || !c.checkpoint.resume.empty()) return;
@@ -153,7 +153,8 @@ RulePreset choose_preset(const EnvironmentInfo& environment, RunConfiguration& c
     const bool has_cnn = environment.image && descriptor_of(c.rule).capabilities.images;
     if (has_cnn && name == "sb3-defaults") name = "sb3-atari";
   }
-  RulePreset preset = is_default_preset(name) ? fitted_default(c, name, environment, presets) : preset_named(name, presets);
+  RulePreset preset =
+      is_default_preset(name) ? fitted_default(c, name, environment, presets) : preset_named(name, presets);
   warn_of_unsuited_preset(preset, presets, environment, c);
   return preset;
 }

@@ -21,10 +21,10 @@ std::vector<std::string> saved_arguments_in(const Json& header, const char* key)
 void require_named_code(const Json& header, const Settings& typed) {
   const Json& environment = header.at("settings").at("/environment");
   if (!typed.has("--env") && is_python_environment(environment.get<std::string>())) {
-    throw UsageError(fmt::format(
-        "the checkpoint is of a Python environment, which runs only when you name it: give --env {}{}",
-        environment.dump(),
-        arguments_to_repeat(kEnvironmentArgument, saved_arguments_in(header, "environment_arguments"))));
+    throw UsageError(
+        fmt::format("the checkpoint is of a Python environment, which runs only when you name it: give --env {}{}",
+                    environment.dump(),
+                    arguments_to_repeat(kEnvironmentArgument, saved_arguments_in(header, "environment_arguments"))));
   }
   const Json module = header.at("settings").value("/network", Json());
   require(!module.is_null() || !typed.has("--network"),
@@ -80,7 +80,9 @@ void add_saved_arguments(const char* option, const std::vector<std::string>& sav
 
 Settings resumed_settings(const OptionList& options, const Json& header, const Settings& typed) {
   Settings stored = stored_settings(options, header);
-  const auto differs = [&](const char* option) { return typed.has(option) && typed.text(option) != stored.text(option); };
+  const auto differs = [&](const char* option) {
+    return typed.has(option) && typed.text(option) != stored.text(option);
+  };
   if (differs("--algorithm") || typed.has("--learner-from")) return {};
   require_named_code(header, typed);
 

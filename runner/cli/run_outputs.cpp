@@ -9,10 +9,10 @@
 #include "core/simulator.hpp"
 #include "envs/external/python_module.hpp"
 #include "envs/runtime/environment_warnings.hpp"
-#include "runner/cli/rollout_hints.hpp"
-#include "runner/io/accounting_record.hpp"
+#include "runner/cli/run_advice.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/checkpoint.hpp"
+#include "runner/io/record_sections.hpp"
 #include "runner/io/saved_arguments.hpp"
 #include "runner/io/trace_file.hpp"
 #include "runner/loop/run_evaluation.hpp"
@@ -55,8 +55,8 @@ void RunOutputs::adopt_continued_files() {
 }
 
 void RunOutputs::check() const {
-  for (const std::filesystem::path& file : {files_.record, files_.policy, files_.best_policy,
-                                            files_.trace, configuration_.checkpoint.file}) {
+  for (const std::filesystem::path& file :
+       {files_.record, files_.policy, files_.best_policy, files_.trace, configuration_.checkpoint.file}) {
     if (!file.empty()) check_writable(file);
   }
   const RunConfiguration& c = configuration_;
@@ -147,8 +147,7 @@ void RunOutputs::save_last_checkpoint(const TrainingResult& result, RoundRunner&
 
 void RunOutputs::check_saved_module(std::span<const float> parameters) {
   const PythonModule* const module = python_module_of(configuration_.network);
-  const bool saves =
-      !files_.policy.empty() || !files_.best_policy.empty() || !configuration_.checkpoint.file.empty();
+  const bool saves = !files_.policy.empty() || !files_.best_policy.empty() || !configuration_.checkpoint.file.empty();
   if (module == nullptr || !saves) return;
   ModuleDescription trained = module->description();
   try {

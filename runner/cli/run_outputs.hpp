@@ -8,8 +8,7 @@
 #include <vector>
 
 #include "runner/cli/contention_report.hpp"
-#include "runner/io/earlier_files.hpp"
-#include "runner/io/output_errors.hpp"
+#include "runner/io/output_files.hpp"
 #include "runner/io/policy_file.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/loop/accounting.hpp"

@@ -109,7 +109,8 @@ class Translation {
     const std::string name = settings_.text("--policy");
     // A net_arch of two lists leaves no common layer. An LSTM needs one, and a CNN keeps the one that it shares.
     const bool recurrent = name.ends_with("LstmPolicy") || given<std::string>("recurrent") == "lstm";
-    if (given<std::string>("hidden") == "none" && settings_.has("--policy") && (recurrent || preset_.network.shared_trunk)) {
+    if (given<std::string>("hidden") == "none" && settings_.has("--policy") &&
+        (recurrent || preset_.network.shared_trunk)) {
       settings_.erase("--hidden");
     }
     if (!settings_.has("--policy")) return;
@@ -129,8 +130,7 @@ class Translation {
     const char* const own = preset_.network.image ? "CnnPolicy" : "MlpPolicy";
     require(name == own || name == "MultiInputPolicy" || !c_.module.name.empty(),
             fmt::format("prl has no {} for the observations of {}: give --policy {}{}, or your own as --network", name,
-                        c_.environment, own,
-                        preset_.network.image ? ", or flatten them with --images none" : ""));
+                        c_.environment, own, preset_.network.image ? ", or flatten them with --images none" : ""));
     if (name != "CnnPolicy" || !c_.module.name.empty()) return;
     const bool has_layers = given<std::string>("hidden").has_value();
     require(has_layers || preset_.name.ends_with("atari"),
@@ -353,8 +353,7 @@ class Translation {
 
   void refuse(std::initializer_list<const char*> names) const {
     for (const char* name : names) {
-      if (settings_.given(name))
-        throw UsageError(fmt::format("{} is no setting of {}: omit it", name, c_.algorithm()));
+      if (settings_.given(name)) throw UsageError(fmt::format("{} is no setting of {}: omit it", name, c_.algorithm()));
     }
   }
 

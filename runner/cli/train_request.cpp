@@ -114,7 +114,9 @@ void refuse_names_of_tutorials(const std::set<std::string>& written) {
   refuse({"--discount", "--discount-factor"}, "--gamma");
 }
 
-bool has_option(Training training, const std::string& option) { return train_options(training).find(option) != nullptr; }
+bool has_option(Training training, const std::string& option) {
+  return train_options(training).find(option) != nullptr;
+}
 
 // Why a table's training lacks an option that another kind of training has, or "" if none has it.
 std::string why_not_for_table(const std::string& option) {
@@ -124,12 +126,12 @@ std::string why_not_for_table(const std::string& option) {
   if (has_option(Training::kTableOfBuiltInTask, option)) return needs_built_in_task(option);
   if (has_option(Training::kTableFromRollouts, option)) {
     return fmt::format(
-        "prl train has no option '{}' for a table, unless it learns from rollouts: give --experience rollouts",
-        option);
+        "prl train has no option '{}' for a table, unless it learns from rollouts: give --experience rollouts", option);
   }
   if (!has_option(Training::kNetwork, option)) return "";
   return fmt::format(
-      "prl train has no option '{}' for a table: it belongs to the algorithms that train a network, such as dqn", option);
+      "prl train has no option '{}' for a table: it belongs to the algorithms that train a network, such as dqn",
+      option);
 }
 
 // Refuses what the training has no option for, where there is more to say than check_settings() does.
@@ -199,7 +201,8 @@ TrainRequest read_train_request(const std::vector<std::string>& arguments) {
   replace_table_synonym(request.training, typed);
   refuse_foreign_options(request.training, typed);
   // CleanRL and Stable-Baselines3 write None for a PPO without a KL limit. TRPO needs a number.
-  if (plain_words(typed.text("--target-kl")) == "none" && typed.text("--algorithm") != "trpo") typed.erase("--target-kl");
+  if (plain_words(typed.text("--target-kl")) == "none" && typed.text("--algorithm") != "trpo")
+    typed.erase("--target-kl");
   check_settings(kTrainCommand, options, typed);
 
   // The sources in their order: the checkpoint, then the files, then the command line. configure() puts them over the

@@ -43,8 +43,9 @@ std::string checked_count(const Option& option, const std::string& text) {
   const std::string count = plain_count(text);
   const std::string digits = count.substr(count.starts_with('-') || count.starts_with('+') ? 1 : 0);
   const char* const alternative = option.value.type == "N" ? "" : ", or auto";
-  require(!digits.empty() && digits.find_first_not_of("0123456789") == std::string::npos,
-          fmt::format("{} cannot be '{}': give a whole number that is not too large{}", option.name, text, alternative));
+  require(
+      !digits.empty() && digits.find_first_not_of("0123456789") == std::string::npos,
+      fmt::format("{} cannot be '{}': give a whole number that is not too large{}", option.name, text, alternative));
   check_range(option, count);
   return count;
 }

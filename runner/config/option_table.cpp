@@ -207,7 +207,8 @@ void add_run_options(OptionList& options, RunConfiguration& c) {
   EnvironmentOptions& environment = c.environment_options;
   const EnvironmentInfo found = c.opened_environment != nullptr ? c.opened_environment->info() : EnvironmentInfo();
   options.begin_group(kRunGroup);
-  options.add("--algorithm", {"NAME", c.algorithm()}, "see prl list; also a3c, impala, ape-x, recurrent-ppo, maskable-ppo")
+  options
+      .add("--algorithm", {"NAME", c.algorithm()}, "see prl list; also a3c, impala, ape-x, recurrent-ppo, maskable-ppo")
       .common()
       .defining();
   options.add("--env", value_of(c.environment), "see prl list; gym:ID; py:FILE:CALLABLE")
@@ -320,7 +321,8 @@ void add_synchronisation_options(OptionList& options, RunConfiguration& c) {
       .add("--agree-every", value_of(c.agree_every),
            "local rounds between parameter synchronisations, with server or gossip")
       .range(1)
-      .of_mode("--agree-every {} is for learners that synchronise parameters: give --agreement server or gossip with it");
+      .of_mode(
+          "--agree-every {} is for learners that synchronise parameters: give --agreement server or gossip with it");
   options
       .add("--server-takes", choice_of(c.server_takes, kServerTakesNames),
            "what workers push to an asynchronous parameter server")
@@ -335,7 +337,8 @@ void add_synchronisation_options(OptionList& options, RunConfiguration& c) {
           "--all-reduce {} does not suit this mode: give --collect mpi --agreement all-reduce with it; shared-memory, "
           "one-barrier and auto also suit --collect processes --agreement all-reduce");
   options
-      .add("--broadcast", choice_of(c.broadcast, kBroadcastNames), "send weights to every MPI rank, or once to each host")
+      .add("--broadcast", choice_of(c.broadcast, kBroadcastNames),
+           "send weights to every MPI rank, or once to each host")
       .of_mode(
           "--broadcast hosts is for MPI ranks that all act with the same weights of a central learner: give --collect "
           "mpi with it, and omit --agreement, --inference and --schedule async");
@@ -393,7 +396,9 @@ void add_schedule_options(OptionList& options, RunConfiguration& c, const ModeDe
 }
 
 void add_straggler_options(OptionList& options, RunConfiguration& c) {
-  options.add("--reset-cost", parsed_by(parse_step_cost, c.reset_cost, "COST"), "time added to each reset, like --step-cost")
+  options
+      .add("--reset-cost", parsed_by(parse_step_cost, c.reset_cost, "COST"),
+           "time added to each reset, like --step-cost")
       .recorded()
       .resumed(Resume::kWithMode);
   options.add("--cost-rounds", rounds_of(c.cost_rounds), "rounds that have the step cost, like 1,50,100 [all]")
@@ -446,7 +451,8 @@ void add_output_options(OptionList& options, RunConfiguration& c) {
       .add("--stop-at-return", target_of(evaluation.stop_at_return),
            "end the run once five evaluations in a row have reached X; none drops a resumed run's target")
       .resumed(Resume::kAlways);
-  options.add("--solved-return", value_of(c.solved_return), "record when the first training episode had a return above X")
+  options
+      .add("--solved-return", value_of(c.solved_return), "record when the first training episode had a return above X")
       .defining();
   add_action_option(options, "--evaluation-action", evaluation.action);
   options.at("--evaluation-action").defining("evaluation/action");
@@ -643,7 +649,8 @@ void add_table_hyperparameters(OptionList& options, TabularAgentSetting& setting
       "a constant; linear:A:B:P% or total:A:B:STEPS by the run's steps; linear:A:B:STEPS by one agent's [the preset's]")
       .common();
   add("--subsets", value_of(setting.subsets),
-      "split the actions into N subsets, and take an update's maximum only within the action's subset; 1 is Q-learning");
+      "split the actions into N subsets, and take an update's maximum only within the action's subset; 1 is "
+      "Q-learning");
   add("--replay", value_of(setting.replay_capacity), "transitions of each agent's replay; 0 for none")
       .range(0, kMostTransitions);
   add("--replay-batch", value_of(setting.replay_batch), "updates per step from the replay");
@@ -795,7 +802,8 @@ void add_action_option(OptionList& options, std::string name, EvaluationAction& 
 }
 
 void add_progress_option(OptionList& options, ProgressStyle& style) {
-  options.add("--progress", choice_of(style, {"auto", "plain", "none"}), "progress output; none also omits the summary");
+  options.add("--progress", choice_of(style, {"auto", "plain", "none"}),
+              "progress output; none also omits the summary");
 }
 
 OptionList options_of(RunConfiguration& c) {

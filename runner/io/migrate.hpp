@@ -1,4 +1,4 @@
-// Brings the headers of stored policies and checkpoints to the present formats. No other file knows the older ones.
+// Brings the headers of stored policies and checkpoints to the present formats.
 //
 // A key that is written only where it applies, such as a policy's "masked", needs no step when it is introduced.
 #pragma once

@@ -185,8 +185,9 @@ Policy load_policy(const std::filesystem::path& path) {
     Json header = Json::parse(line, shallow);
     if (!is_policy_format(header.at("format").get<std::string>())) refuse(path, "is of another version of prl");
     migrate_policy(header);
-    if (header.contains("observation_parts")) policy.observation_parts = nlohmann::json(header.at("observation_parts")).dump();
-    if (header.contains("action_space")) policy.action_space = nlohmann::json(header.at("action_space")).dump();
+    const auto with_sorted_keys = [&header](const char* key) { return nlohmann::json(header.at(key)).dump(); };
+    if (header.contains("observation_parts")) policy.observation_parts = with_sorted_keys("observation_parts");
+    if (header.contains("action_space")) policy.action_space = with_sorted_keys("action_space");
     policy.rescaled_actions = header.value("rescaled_actions", false);
     policy.ignored_keys = header.value("ignored_keys", "");
     policy.network = network_from(path, header);

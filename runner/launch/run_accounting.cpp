@@ -8,7 +8,7 @@
 #include "runner/config/learner_choice.hpp"
 #include "runner/config/mode_descriptor.hpp"
 #include "runner/io/checkpoint.hpp"
-#include "runner/io/placement.hpp"
+#include "runner/io/record_sections.hpp"
 #include "runner/launch/rank_accounts.hpp"
 
 namespace prl {

@@ -1,10 +1,6 @@
 #include "runner/tabular/tabular_cells.hpp"
 
-#include "runner/tabular/tabular_free_ranks.hpp"
-#include "runner/tabular/tabular_gpu.hpp"
-#include "runner/tabular/tabular_pairs.hpp"
-#include "runner/tabular/tabular_rounds.hpp"
-#include "runner/tabular/tabular_servers.hpp"
+#include "runner/tabular/tabular_loops.hpp"
 
 namespace prl {
 namespace {

@@ -1,5 +1,3 @@
-#include "runner/tabular/tabular_free_ranks.hpp"
-
 #include <algorithm>
 #include <span>
 #include <type_traits>
@@ -12,6 +10,7 @@
 #include "parallel/tabular/rank_member.hpp"
 #include "parallel/transport/mpi/mpi_transport.hpp"
 #include "runner/tabular/meeting_worker.hpp"
+#include "runner/tabular/tabular_loops.hpp"
 
 namespace prl {
 namespace {

@@ -1,11 +1,10 @@
-#include "runner/tabular/tabular_gpu.hpp"
-
 #include <algorithm>
 #include <limits>
 
 #include "device/learning/table_training_run.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
+#include "runner/tabular/tabular_loops.hpp"
 
 namespace prl {
 namespace {

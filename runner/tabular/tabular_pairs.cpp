@@ -1,10 +1,9 @@
-#include "runner/tabular/tabular_pairs.hpp"
-
 #include <vector>
 
 #include "parallel/agree/gossip/member_average.hpp"
 #include "parallel/agree/gossip/pair_averaging.hpp"
 #include "runner/tabular/free_tables.hpp"
+#include "runner/tabular/tabular_loops.hpp"
 
 namespace prl {
 namespace {

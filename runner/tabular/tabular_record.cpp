@@ -2,8 +2,7 @@
 
 #include "runner/config/core_demand.hpp"
 #include "runner/config/option_table.hpp"
-#include "runner/io/gpu_record.hpp"
-#include "runner/io/placement.hpp"
+#include "runner/io/record_sections.hpp"
 #include "runner/io/stored_options.hpp"
 #include "runner/loop/target_return.hpp"
 #include "runner/tabular/tabular_cells.hpp"

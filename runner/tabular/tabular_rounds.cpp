@@ -1,5 +1,3 @@
-#include "runner/tabular/tabular_rounds.hpp"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -19,6 +17,7 @@
 #include "parallel/transport/shared_memory_transport.hpp"
 #include "runner/tabular/local_agents.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
+#include "runner/tabular/tabular_loops.hpp"
 #include "runner/trainers/gathered_state.hpp"
 
 namespace prl {

@@ -12,8 +12,7 @@
 #include "parallel/tabular/merge_lags.hpp"
 #include "parallel/transport/fault_counts.hpp"
 #include "runner/config/tabular_configuration.hpp"
-#include "runner/io/earlier_files.hpp"
-#include "runner/io/output_errors.hpp"
+#include "runner/io/output_files.hpp"
 
 namespace prl {
 

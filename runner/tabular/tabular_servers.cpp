@@ -1,5 +1,3 @@
-#include "runner/tabular/tabular_servers.hpp"
-
 #include <optional>
 #include <vector>
 
@@ -11,6 +9,7 @@
 #include "runner/tabular/free_tables.hpp"
 #include "runner/tabular/local_tables.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
+#include "runner/tabular/tabular_loops.hpp"
 
 namespace prl {
 namespace {

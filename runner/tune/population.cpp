@@ -1,9 +1,8 @@
-#include "runner/tune/population.hpp"
-
 #include <algorithm>
 #include <limits>
 
 #include "core/numerics/random.hpp"
+#include "runner/tune/search_methods.hpp"
 
 namespace prl {
 namespace {

@@ -1,9 +1,6 @@
 #include "runner/tune/search.hpp"
 
-#include "runner/tune/grid_search.hpp"
-#include "runner/tune/population.hpp"
-#include "runner/tune/random_search.hpp"
-#include "runner/tune/successive_halving.hpp"
+#include "runner/tune/search_methods.hpp"
 
 namespace prl {
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "runner/cli/return_decimals.hpp"
-#include "runner/io/placement.hpp"
+#include "runner/io/record_sections.hpp"
 #include "runner/io/redaction.hpp"
 
 namespace prl {

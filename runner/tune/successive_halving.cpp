@@ -1,7 +1,7 @@
-#include "runner/tune/successive_halving.hpp"
-
 #include <algorithm>
 #include <utility>
+
+#include "runner/tune/search_methods.hpp"
 
 namespace prl {
 

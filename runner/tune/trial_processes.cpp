@@ -1,5 +1,3 @@
-#include "runner/tune/trial_processes.hpp"
-
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
@@ -22,6 +20,7 @@
 #include "parallel/transport/core_share.hpp"
 #include "parallel/transport/usable_cores.hpp"
 #include "runner/launch/gpu_placement.hpp"
+#include "runner/tune/trial_places.hpp"
 
 namespace prl {
 namespace {

@@ -1,11 +1,10 @@
-#include "runner/tune/trial_ranks.hpp"
-
 #include <algorithm>
 #include <chrono>
 #include <thread>
 
 #include "parallel/transport/communication.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
+#include "runner/tune/trial_places.hpp"
 
 namespace prl {
 namespace {

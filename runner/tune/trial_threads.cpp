@@ -1,5 +1,3 @@
-#include "runner/tune/trial_threads.hpp"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -15,6 +13,7 @@
 #include "runner/cli/configure.hpp"
 #include "runner/cli/train_request.hpp"
 #include "runner/process/interrupt.hpp"
+#include "runner/tune/trial_places.hpp"
 
 namespace prl {
 namespace {

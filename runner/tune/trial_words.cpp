@@ -8,7 +8,7 @@
 #include "runner/cli/configure.hpp"
 #include "runner/cli/train_request.hpp"
 #include "runner/config/spelling.hpp"
-#include "runner/tune/successive_halving.hpp"
+#include "runner/tune/search_methods.hpp"
 
 namespace prl {
 namespace {

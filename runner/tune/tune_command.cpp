@@ -19,11 +19,9 @@
 #include "runner/launch/mpi_launch.hpp"
 #include "runner/process/interrupt.hpp"
 #include "runner/process/rank_errors.hpp"
-#include "runner/tune/grid_search.hpp"
+#include "runner/tune/search_methods.hpp"
 #include "runner/tune/study_record.hpp"
-#include "runner/tune/trial_processes.hpp"
-#include "runner/tune/trial_ranks.hpp"
-#include "runner/tune/trial_threads.hpp"
+#include "runner/tune/trial_places.hpp"
 
 namespace prl {
 namespace {

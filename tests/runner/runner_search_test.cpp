@@ -4,10 +4,7 @@
 #include <functional>
 #include <vector>
 
-#include "runner/tune/grid_search.hpp"
-#include "runner/tune/population.hpp"
-#include "runner/tune/random_search.hpp"
-#include "runner/tune/successive_halving.hpp"
+#include "runner/tune/search_methods.hpp"
 #include "tests/support/catch2.hpp"
 
 using namespace prl;

@@ -18,11 +18,15 @@ def refusal(folder, *words):
     if subprocess.run([PRL, "--version"], preexec_fn=limit, capture_output=True, check=False).returncode != 0:
         pytest.skip("a sanitizer needs more address space")
     command = [PRL, *words]
-    return subprocess.run(command, cwd=folder, preexec_fn=limit, capture_output=True, text=True, timeout=60, check=False)
+    return subprocess.run(
+        command, cwd=folder, preexec_fn=limit, capture_output=True, text=True, timeout=60, check=False
+    )
 
 
 def test_a_million_workers_are_refused(tmp_path):
-    outcome = refusal(tmp_path, "train", "--workers", "1e6", "--envs", "1e6", "--steps-per-round", "1e6", "--rounds", "1")
+    outcome = refusal(
+        tmp_path, "train", "--workers", "1e6", "--envs", "1e6", "--steps-per-round", "1e6", "--rounds", "1"
+    )
     assert outcome.returncode == 2
     assert "--workers" in outcome.stderr
 

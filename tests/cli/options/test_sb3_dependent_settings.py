@@ -37,6 +37,7 @@ def test_a_checkpoint_without_tau_goes_on_with_copies(tmp_path):
     kept = checkpoint_file.read(file)
     for name in ("tau", "polyak_steps"):
         del kept.header["settings"][f"/hyperparameters/{name}"]
+    kept.format = "prl-checkpoint-3"
     checkpoint_file.write(file, kept)
     assert prl.train(resume=file)["parameters_digest"] == record_of("dqn", keywords, 1, 100)["parameters_digest"]
 

@@ -49,7 +49,9 @@ def test_the_command_overrides_the_file_and_that_the_checkpoint(tmp_path):
     ],
 )
 def test_a_resumed_run_keeps_its_mode_unless_the_command_names_collect(tmp_path, words, mode):
-    configuration_of(tmp_path, *SMALL, "--collect", "processes", "--workers", "2", "--rounds", "2", "--checkpoint", "kept")
+    configuration_of(
+        tmp_path, *SMALL, "--collect", "processes", "--workers", "2", "--rounds", "2", "--checkpoint", "kept"
+    )
     found = configuration_of(tmp_path, "--resume", "kept", "--rounds", "4", *words)
     assert (found["collect"], found["workers"]) == mode
 

@@ -156,7 +156,7 @@ def test_help_fits_a_terminal_of_80_columns(tmp_path: Path, command: list[str]) 
 def test_help_names_every_setting_of_a_file(tmp_path: Path) -> None:
     """A file with every option of --help gets as far as its one unknown key, which is read last."""
     names = set(re.findall(r"^  --([a-z-]+)", run(["train", "--help-all"], tmp_path).output, re.MULTILINE))
-    names -= {"config", "help-all"}
+    names -= {"config", "help-all", "resume"}  # a checkpoint is opened first, since it says which options there are
     (tmp_path / "run.toml").write_text("".join(f"{name.replace('-', '_')} = 1\n" for name in [*names, "zzz"]))
     assert len(names) > 30
     assert "'zzz' is no setting" in run(["train", "--config", "run.toml"], tmp_path).errors

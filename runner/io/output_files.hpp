@@ -1,15 +1,43 @@
-// Collects the errors of writing outputs, so that one that fails loses neither the other outputs nor the run.
+// Guards a run's output files.
 #pragma once
 
 #include <exception>
+#include <filesystem>
+#include <set>
 #include <stdexcept>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include "core/process/error_text.hpp"
 #include "core/process/warning.hpp"
+#include "runner/io/atomic_file.hpp"
 
 namespace prl {
+
+// Keeps the policies and checkpoints of earlier runs from being lost to this one.
+
+inline bool same_file(const std::filesystem::path& a, const std::filesystem::path& b) {
+  std::error_code missing;
+  return std::filesystem::equivalent(a, b, missing);
+}
+
+class EarlierFiles {
+ public:
+  // Says that the run continues the work in `path`, and so may simply replace it.
+  void adopt(const std::filesystem::path& path) { own_.insert(path); }
+
+  // Call it before each write. The first call keeps an earlier run's file as FILE.previous. Throws std::runtime_error.
+  void before_writing(const std::filesystem::path& path) {
+    if (!own_.contains(path)) keep_as_previous(path);
+    adopt(path);
+  }
+
+ private:
+  std::set<std::filesystem::path> own_;
+};
+
+// Collects the errors of writing outputs, so that one that fails loses neither the other outputs nor the run.
 
 class OutputErrors {
  public:
