@@ -1,16 +1,13 @@
 #include "runner/cli/memory_demand.hpp"
 
 #include <fmt/format.h>
-#include <sys/sysinfo.h>
 
 #include <algorithm>
-#include <limits>
 #include <numeric>
 
 #include "algorithms/replay/frame_store.hpp"
 #include "core/process/error_text.hpp"
 #include "core/tabular_transition.hpp"
-#include "parallel/transport/usable_cores.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/process/mpi_job.hpp"
 #include "runner/tabular/tabular_cells.hpp"
@@ -57,6 +54,13 @@ Demand demand_of_interpreters(const RunConfiguration& c) {
   return {kBytesEach * count, "PyTorch's interpreters", "--workers"};
 }
 
+// In round-robin order every rollout that may be queued has its own version of the weights.
+Demand demand_of_queued_weights(const RunConfiguration& c, double network_bytes) {
+  const bool keeps_versions = c.in_rotation() && c.central_learner_runs_free();
+  const double copies = keeps_versions ? static_cast<double>(c.workers) * c.queue_depth + 1 : 0.0;
+  return {network_bytes * copies, "the weights of round-robin actors", "--queue-depth or --workers"};
+}
+
 // A replay of images gets its memory as it fills, so a run that is too large would be killed hours after its start. Here
 // the demands are therefore added up.
 void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
@@ -80,6 +84,7 @@ void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
       {network * learners * (3 + c.shards), "the network", option_of_network(c)},
       demand_of_interpreters(c),
       {network * c.lag, "delayed parameters", "--lag"},
+      demand_of_queued_weights(c, network),
       {rollouts * (c.queue_depth + (capacity > 0 ? 0 : 1)), "rollouts",
        c.queue_depth > 1 ? "--steps-per-round or --queue-depth" : "--steps-per-round"},
       {capacity > 0 ? learners * (FrameStore::bytes_for(c.network.image, capacity) + 2 * beside_first_image * capacity)
@@ -99,13 +104,6 @@ void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
 
 }  // namespace
 
-double memory_bytes() {
-  struct sysinfo machine {};
-  double bytes = std::numeric_limits<double>::infinity();
-  if (sysinfo(&machine) == 0) bytes = static_cast<double>(machine.totalram + machine.totalswap) * machine.mem_unit;
-  return std::min(bytes, control_group_bytes());
-}
-
 void expect_memory(const RunConfiguration& configuration) {
   const RunConfiguration& c = configuration;
   const Json settings = settings_json(c.rule, c.network);
@@ -121,6 +119,7 @@ void expect_memory(const RunConfiguration& configuration) {
       {{3 * network, "the network", option_of_network(c)},
        demand_of_interpreters(c),
        {network * c.lag, "delayed parameters", "--lag"},
+       demand_of_queued_weights(c, network),
        {network * c.shards, "gradients", "--shards"},
        {rollouts, "rollouts", c.episodes_per_round() > 0 ? "--episodes" : "--steps-per-round or --envs"},
        {rollouts * c.queue_depth, "queued rollouts", "--queue-depth"},

@@ -2,12 +2,9 @@
 #pragma once
 
 #include "runner/config/run_configuration.hpp"
-#include "runner/tabular/tabular_configuration.hpp"
+#include "runner/config/tabular_configuration.hpp"
 
 namespace prl {
-
-// The memory that the run may use: the machine's, or less in a container or a scheduler's job.
-double memory_bytes();
 
 // Makes a later out-of-memory error of this thread name that option. Throws std::bad_alloc at once if the option's
 // demand alone exceeds the machine's memory, since the kernel might grant it in parts and kill the run as they fill.

@@ -42,8 +42,8 @@ enum class CheckpointUse { kResume, kLearnerFrom };
 
 class Checkpoint {
  public:
-  // Throws UsageError where the file cannot be read, is damaged or of another format, or is of a run whose bits
-  // `configuration` does not define. Of a learner that is taken over only rule and environment have to be the same, and a
+  // Throws UsageError where the file is of a run whose bits `configuration` does not define.
+  // Of a learner that is taken over only rule and environment have to be the same, and a
   // run that takes one over goes on from its own checkpoint with other rule options and another seed if it likes.
   Checkpoint(CheckpointUse use, const RunConfiguration& configuration);
 
@@ -55,20 +55,20 @@ class Checkpoint {
   void restore(const RunState& state) const;
   // Then restore() leaves all else as it is.
   bool parameters_only() const { return parameters_only_; }
-  // Whether the run began in a release whose DQN had no tau.
-  bool predates_soft_target() const { return predates_soft_target_; }
+  // Whether the run was trained without the --tau of its command (migrate.cpp).
+  bool ignores_tau() const { return ignores_tau_; }
   // Overwrites the parameters and what the optimiser keeps of its gradients; rounds and episodes stay the run's own.
   // Throws UsageError if they are of another network or optimiser.
   void hand_over_learner(RoundRunner& rounds) const;
   // Whether the saved parameters begin with these, as they do for a policy that was saved with the checkpoint.
   bool has_parameters(std::span<const float> acting) const;
-  void copy_to(const std::filesystem::path& path) const { file_.copy_to(path); }
+  void copy_to(const std::filesystem::path& path) const { file_->copy_to(path); }
 
  private:
-  CheckpointFile file_;
+  std::shared_ptr<const CheckpointFile> file_;
   RunStart reached_;
   bool parameters_only_ = false;
-  bool predates_soft_target_ = false;
+  bool ignores_tau_ = false;
   std::shared_ptr<const EnvironmentStates> environments_;
 };
 

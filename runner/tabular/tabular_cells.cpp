@@ -1,10 +1,6 @@
 #include "runner/tabular/tabular_cells.hpp"
 
-#include "runner/tabular/tabular_free_ranks.hpp"
-#include "runner/tabular/tabular_gpu.hpp"
-#include "runner/tabular/tabular_pairs.hpp"
-#include "runner/tabular/tabular_rounds.hpp"
-#include "runner/tabular/tabular_servers.hpp"
+#include "runner/tabular/tabular_loops.hpp"
 
 namespace prl {
 namespace {
@@ -155,7 +151,5 @@ std::vector<TabularCell> all_tabular_cells() {
   }
   return cells;
 }
-
-std::vector<std::string_view> tabular_rule_names() { return {"q-learning", "sarsa"}; }
 
 }  // namespace prl
