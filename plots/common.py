@@ -24,7 +24,7 @@ from prl.report.tables import Table, number_in
 from prl.study.kinds import DEVIATION, RETURN, SECONDS_TO_TARGET, STEPS, STEPS_TO_TARGET, SUCCESS, TIME_SHARE, measures
 from prl.study.planning.comparison import match
 from prl.study.planning.placeholders import fill
-from prl.study.planning.study_file import listed
+from prl.study.planning.study_file import check_names, listed
 from prl.study.planning.table import Values
 from prl.study.quantities import QUANTITIES, evaluation_returns
 
@@ -137,6 +137,8 @@ def curve_panels(study: StudyResults, labels: Mapping[str, str], axis: str, targ
 
 def sweep(study: StudyResults, comparison: str, cells: str | Sequence[str], setting: str) -> dict[int, Measured]:
     """The comparison's estimates for the cells that match a pattern, by a setting of their records' configuration."""
+    declared = [declaration.id.removeprefix(f"{study.name}.") for declaration in study.file.declarations]
+    check_names("its arguments", "comparison", [comparison], declared)
     patterns = [f"{study.name}.{pattern}" for pattern in listed(cells)]
     points = {}
     for declaration in study.estimator.declared(f"{study.name}.{comparison}"):
@@ -182,10 +184,13 @@ def _labelled_numbers(
     study: StudyResults, table: str, columns: Sequence[str], grouped: bool
 ) -> dict[str, list[tuple[str, list[Number]]]]:
     """Each row's label and its numbers in these columns, by the text of the first column if the rows are `grouped`."""
+    tables = [view.file for view in study.file.views] + [drawn.id for drawn in study.file.function_tables]
+    check_names("its arguments", "table", [table], tables)
     found = study.item(table)
     groups: dict[str, list[tuple[str, list[Number]]]] = {}
     if not isinstance(found, Table):
         return groups
+    check_names(f"the table {table}", "column", columns, found.columns)
     for row, *cells in zip(found.measured, *map(found.column, columns), strict=True):
         texts = [str(text) for text in takewhile(lambda cell: number_in(cell) is None, row.cells) if text]
         heading = texts.pop(0) if grouped else ""

@@ -6,8 +6,11 @@ The list tells prl's files from a user's, which are never replaced. It also tell
 from __future__ import annotations
 
 import json
+import re
+import sys
 import zlib
-from collections.abc import Iterable, Mapping
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -22,6 +25,7 @@ EARLIER_FOLDER = "earlier_report"
 REPORT = "report:"  # begins the names of the parts that make up a whole report
 Files = Mapping[str, bytes]  # by path in the output folder
 _Listed = dict[str, dict[str, int]]  # the checksums of each part's files
+_MOST_NAMED = 8
 _KIND = "written files"
 _DRAWN_FROM = {".pdf": ".svg", ".tex": ".csv"}
 
@@ -57,13 +61,25 @@ def _remove_empty_folders(output: Path, file: Path) -> None:
             (output / folder).rmdir()
 
 
-def _set_aside(output: Path, paths: Iterable[Path]) -> None:
+def _moved(names: Sequence[str]) -> str:
+    """The files by kind, as in 'report.md, tables/*/*.csv (12)'. A few files are all named."""
+    if len(names) <= _MOST_NAMED:
+        return ", ".join(names)
+    kinds = Counter(re.sub(r"(?<=/)[^/]*(?=/|\.\w+$)", "*", name) for name in names)
+    return ", ".join(f"{kind} ({count})" if "*" in kind else kind for kind, count in kinds.items())
+
+
+def _set_aside(output: Path, paths: Sequence[Path]) -> None:
     """Moves an older report out of the way. It is not deleted, since no list proves that each file is prl's."""
     for path in paths:
         target = output / EARLIER_FOLDER / path.relative_to(output)
         target.parent.mkdir(parents=True, exist_ok=True)
         path.replace(target)
         _remove_empty_folders(output, path)
+    if paths:
+        moved = _moved(sorted(str(path.relative_to(output)) for path in paths))
+        place = output / EARLIER_FOLDER
+        print(f"prl: moved an older report, with any tables of your own, to {place}: {moved}", file=sys.stderr)
 
 
 def _remove(output: Path, name: str, checksum: int) -> None:

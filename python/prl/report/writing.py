@@ -17,12 +17,12 @@ from prl.report.output import REPORT, json_bytes, listed_pages, write_parts
 from prl.report.pages import Files, page_files, screen_text
 from prl.report.records import load_records
 from prl.report.records.archive import records_in, unpacked
+from prl.report.records.edited_study import store_study, with_study_file
 from prl.report.records.lazy_record import read_lazily
 from prl.report.render.processes import results_of_jobs
 from prl.report.render.terminal import WIDTH
 from prl.report.results import Results
 from prl.study.planning.quick import GRID_STUDY, is_in_grid, is_quick
-from prl.study.planning.study import load_study
 from prl.study.planning.study_file import check_names
 
 # A page's template, and what the template gets beside `results`.
@@ -38,19 +38,9 @@ def opened(folder: Path, study_file: Path | None = None, output: Path | None = N
     with unpacked(stored) as files:
         records = replace(load_records(files, read_lazily), folder=files)
         if study_file:
-            name = _stored_name(study_file, list(records.studies))
-            study = load_study(study_file, name=name)
-            records = replace(records, studies=records.studies | {name: study})
+            records = with_study_file(records, study_file)
         own = [files, stored.parent] if stored.name.removesuffix(".tar.xz") == "records" else [files]
         yield Results(records, earlier_estimates(records.plan, own, output))
-
-
-def _stored_name(study_file: Path, names: list[str]) -> str:
-    if study_file.stem in names:
-        return study_file.stem
-    if len(names) == 1:
-        return names[0]
-    raise ValueError(f"{study_file}: these records have no study named {study_file.stem}")
 
 
 def _study_pages(results: Results, names: Sequence[str]) -> Pages:
@@ -130,4 +120,6 @@ def write_report(
             parts = {f"{REPORT}data": _data_files(results)}
             parts |= _parts(results, all_pages if is_single else all_pages | chosen, output, latex, set())
             write_parts(output, parts, whole_report=True)
+        if study_file:
+            store_study(results.records, records_in(folder), output)
         return _screen(results, chosen if chosen and not is_single else {"report": all_pages["report"]}, output)
