@@ -60,10 +60,7 @@ std::string epsilon_of_agent(const Settings& settings, const TablePreset& preset
 void refuse_modes_without_rollouts(const RunConfiguration& c) {
   const std::string experience = c.settings.get<std::string>("--experience").value_or("rollouts");
   require(plain_words(experience) == "rollouts", needs_built_in_task("--experience " + experience));
-  const std::string agreement = name_of(c.agreement);
-  require(c.agreement != Agreement::kAllReduce && c.agreement != Agreement::kHogwild,
-          fmt::format("--agreement {} combines gradients, and a table has none: omit it", agreement));
-  require(c.agreement == Agreement::kNone, needs_built_in_task("--agreement " + agreement));
+  require(c.agreement == Agreement::kNone, needs_built_in_task("--agreement " + name_of(c.agreement)));
   require(c.collect != CollectMode::kGpu, needs_built_in_task("--collect gpu"));
   require(c.device == Device::kCpu,
           "--device cuda is for networks: omit it, or give --collect gpu and a built-in task");

@@ -137,6 +137,12 @@ std::string why_not_for_table(const std::string& option) {
 // Refuses what the training has no option for, where there is more to say than check_settings() does.
 void refuse_foreign_options(Training training, const Settings& settings) {
   if (training != Training::kNetwork) refuse_names_of_tutorials(settings.written);
+  if (training == Training::kTableFromRollouts && settings.has("--agreement")) {
+    const std::string agreement = plain_words(settings.text("--agreement"));
+    require(agreement != "all-reduce" && agreement != "hogwild",
+            fmt::format("--agreement {} combines gradients, and a table has none: omit it", agreement));
+    require(agreement == "none", needs_built_in_task("--agreement " + agreement));
+  }
   for (const auto& [name, entry] : settings.entries) {
     if (has_option(training, name)) continue;
     const std::string reason = training == Training::kNetwork ? "" : why_not_for_table(name);
