@@ -108,7 +108,8 @@ void register_cpu_modes(const Settings& serial, const std::string& suffix) {
 
 void register_algorithm(const std::string& algorithm) {
   const Settings serial = costly_options(algorithm);
-  const std::string suffix = "/" + (serial.text("--env") == kHalfCheetah ? kHalfCheetah : serial.text("--step-cost"));
+  const std::string cost = serial.text("--env") == kHalfCheetah ? kHalfCheetah : serial.text("--step-cost");
+  const std::string suffix = "/" + cost;
   register_auto(cheap_options(algorithm), "");
   register_cpu_modes(serial, suffix);
   Settings on_gpu = serial;
@@ -130,7 +131,7 @@ void register_table(const std::string& algorithm) {
       if (collect != CollectMode::kSerial) stem.append("_").append(name_of(configure_table(options).agreement));
       const bool mpi = collect == CollectMode::kMpi;
       if (mpi) options.set("--local-updates", kLocalAgentSteps);
-      register_workers(stem, workers, mpi ? workers : 0, "/" + options.text("--step-cost"),
+      register_workers(stem, workers, mpi ? workers : 0, "/busy:1us",
                        [options](benchmark::State& state) { measure_table(state, options); });
     }
   }
