@@ -16,7 +16,7 @@ class WrittenParameters {
   ~WrittenParameters() = default;
 };
 
-// Asks a learner or a RoundRunner, which need not implement the interface.
+// Asks a learner or a Trainer, which need not implement the interface.
 template <typename Holder>
 const std::vector<std::size_t>* parameters_written_by(const Holder& holder) {
   const auto* const knowing = dynamic_cast<const WrittenParameters*>(&holder);

@@ -17,6 +17,8 @@ prl_group(files io/*.cpp loop/curve_limit.cpp loop/diagnostics_log.cpp cli/tabul
 prl_group(options config/option*.cpp config/settings.cpp cli/command_line.cpp cli/configure*.cpp cli/*_options.cpp
   cli/train_request.cpp cli/resumed_settings.cpp program.cpp)
 prl_group(accounting loop/loss_split.cpp loop/timed_window.cpp launch/rank_accounts.cpp launch/run_accounting.cpp)
+# The synchronisation methods are instantiated there, and run in every round.
+set_source_files_properties(config/sync_methods.cpp PROPERTIES UNITY_GROUP trainers)
 # It changes with every commit.
 set_source_files_properties(io/build_description.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
@@ -26,6 +28,8 @@ set(cold_sources ${sources})
 set(cold "^(cli|config|io|tune)/|^program|curve_limit|diagnostics_log|mode_table|tabular_(checkpoint|record|validation)")
 list(FILTER cold_sources INCLUDE REGEX ${cold})
 list(FILTER sources EXCLUDE REGEX ${cold})
+list(REMOVE_ITEM cold_sources config/sync_methods.cpp)
+list(APPEND sources config/sync_methods.cpp)
 set(libraries prl_atomic_file prl_envs prl_simulators prl_device prl_algorithms prl_tabular prl_parallel prl_mpi
   nlohmann_json::nlohmann_json CLI11::CLI11 fmt::fmt tomlplusplus::tomlplusplus)
 

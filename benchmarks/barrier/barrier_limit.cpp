@@ -27,9 +27,9 @@
 #include "runner/cli/configure.hpp"
 #include "runner/cli/train_request.hpp"
 #include "runner/io/atomic_file.hpp"
-#include "runner/launch/cell_assembly.hpp"
-#include "runner/trainers/central_rounds.hpp"
+#include "runner/launch/with_trainer.hpp"
 #include "runner/trainers/starting_parameters.hpp"
+#include "runner/trainers/trainer_inputs.hpp"
 
 namespace prl {
 namespace {
@@ -122,13 +122,13 @@ class RunsAtBarrier {
   std::array<std::unique_ptr<SerialRun>, 2> runs_;
 };
 
-Turn round_of_mode(RoundRunner& mode) {
+Turn round_of_mode(Trainer& mode) {
   RoundOutcome outcome;
   if (!mode.run_round(kNeverStop, outcome)) throw std::runtime_error("a training round was given up");
   return {outcome.seconds, outcome.environment_steps, 1 + mode.updates_of_round()};
 }
 
-nlohmann::json take_turns(const RunConfiguration& whole, RoundRunner& mode) {
+nlohmann::json take_turns(const RunConfiguration& whole, Trainer& mode) {
   RunConfiguration halved = whole;
   halved.steps_per_round /= 2;
   validate(halved);
@@ -153,7 +153,7 @@ nlohmann::json take_turns(const RunConfiguration& whole, RoundRunner& mode) {
     }
     std::ranges::reverse(subjects);
   }
-  if (serial.digest() != digest_of(mode.parameters())) {
+  if (serial.digest() != digest_of(mode.gather_policy())) {
     throw UsageError("with these options, the serial runs do not learn what the parallel mode learns");
   }
   return {{"turns", turns}, {"parameters_digest", serial.digest()}};
@@ -169,8 +169,8 @@ void measure(Settings options) {
   options.set("--learner-threads", 2);
   options.set("--shards", 1);
   const RunConfiguration parallel = configure(options);
-  run_cell(parallel, NetworkLayout(parallel.network), environment_of(parallel),
-           [&](RoundRunner& mode) { write_file_atomically(serial.outputs.record, take_turns(serial, mode).dump()); });
+  with_trainer(parallel, NetworkLayout(parallel.network), environment_of(parallel),
+               [&](Trainer& mode) { write_file_atomically(serial.outputs.record, take_turns(serial, mode).dump()); });
 }
 
 }  // namespace

@@ -132,7 +132,7 @@ void decode_factors(benchmark::State& state, int rank, std::size_t count) {
 void register_codec(const std::string& name, std::size_t count) {
   const CodecSetting setting = parse_codec(name);
   const std::string end = name + "/" + std::to_string(count);
-  const bool factors = setting.kind == CodecKind::kPowerSgd;
+  const bool factors = setting.sums_factors();
   benchmark::RegisterBenchmark(("codecs/encode/" + end).c_str(), [=](benchmark::State& state) {
     factors ? encode_factors(state, setting.rank, count) : encode(state, setting, count);
   });
@@ -145,7 +145,7 @@ void register_codec(const std::string& name, std::size_t count) {
 }  // namespace prl
 
 int main(int argc, char** argv) {
-  for (const char* name : {"fp16", "bf16", "int8", "top-k:0.01", "random-k:0.01", "power-sgd:1", "power-sgd:4"}) {
+  for (const std::string& name : prl::codec_examples()) {
     for (const std::size_t count : {10000, 135000, 1000000}) prl::register_codec(name, count);
   }
   return prl::run_benchmarks(argc, argv);

@@ -1,6 +1,6 @@
 // Members that learn by themselves meet on their parameters, those of two separate 256x256 networks (135,000 floats):
 //
-//   meeting/server/threads|mpi/members:2…4   theta <- theta + mean(theta_i - theta) at a synchronous server
+//   meeting/METHOD/threads|mpi/members:2…4   a method of runner/config/sync_methods.cpp, such as the server
 //   meeting/GRAPH/threads|mpi/members:4      a round of gossip: a mean with those that a graph connects; ring also with 2
 //   meeting/pairs/threads/members:2…4        gossip without rounds: a mean with one that is not asked
 //
@@ -8,6 +8,7 @@
 // memory, as processes do. An iteration is a meeting of every member; without rounds it is one of member 0, while the
 // others meet as well. `bytes` are those that member 0, who also serves, sends for it. The asynchronous server is
 // parameter_server's subject.
+#include <algorithm>
 #include <atomic>
 #include <deque>
 #include <functional>
@@ -23,10 +24,9 @@
 #include "benchmarks/micro/support/required_work.hpp"
 #include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/gossip/pair_averaging.hpp"
-#include "parallel/agree/gossip/parameter_gossip.hpp"
-#include "parallel/agree/server/server_average.hpp"
 #include "parallel/transport/mpi/mpi_transport.hpp"
 #include "parallel/transport/shared_memory_transport.hpp"
+#include "runner/config/sync_methods.hpp"
 
 namespace prl {
 namespace {
@@ -36,16 +36,15 @@ constexpr int kPieces = 17;  // of a copy that pairs average: as many as the run
 constexpr std::uint64_t kSeed = 1;
 constexpr benchmark::IterationCount kBatch = 32;
 
-using Agreement = std::unique_ptr<ParameterAgreement<float>>;
-using AgreementFactory = std::function<Agreement(Transport&, std::span<const float> initial)>;
+using SyncFactory = std::function<SyncPointer(Transport&, std::span<const float> initial)>;
 
-Agreement at_a_server(Transport& transport, std::span<const float> initial) {
-  return std::make_unique<ServerAverage<float>>(transport, initial);
-}
-
-AgreementFactory over(GossipTopology graph) {
-  return [graph](Transport& transport, std::span<const float> initial) {
-    return make_gossip<float>(transport, graph, kSeed, initial.size());
+SyncFactory factory_of(const SyncMethod& method, int members, GossipTopology graph) {
+  RunConfiguration c;
+  c.workers = members;
+  c.seed = kSeed;
+  c.graph = graph;
+  return [c, &method](Transport& transport, std::span<const float> initial) {
+    return method.make(c, transport, initial);
   };
 }
 
@@ -58,7 +57,7 @@ AlignedBuffer<float> parameters_of(int member) {
 }
 
 // Members take as much as they send; in rounds nobody goes on before another's parameters are there.
-void count_meetings(benchmark::State& state, int members, ParameterAgreement<float>& agreement, bool in_rounds) {
+void count_meetings(benchmark::State& state, int members, ParameterSync<float>& agreement, bool in_rounds) {
   set_rate(state, "meetings/s", static_cast<double>(state.iterations()));
   const auto sent = static_cast<double>(agreement.ledger().of(Purpose::kWeights).bytes);
   const double bytes = sent / static_cast<double>(state.iterations());
@@ -67,7 +66,7 @@ void count_meetings(benchmark::State& state, int members, ParameterAgreement<flo
   require(state, {.crossing_bytes = bytes, .hand_overs = in_rounds ? 1.0 : 0.0, .cores = cores_at_work(members)});
 }
 
-using MemberFactory = std::function<Agreement(int member, std::span<const float> initial)>;
+using MemberFactory = std::function<SyncPointer(int member, std::span<const float> initial)>;
 
 // Every member is a thread, member 0 the one that is timed. Google Benchmark's own threads would share the iterations:
 // of a meeting of four it would show a quarter of the time.
@@ -76,7 +75,7 @@ void meet_in_threads(benchmark::State& state, int members, bool in_rounds, const
   std::atomic<bool> ended{false};
   const auto take_part = [&](int member) {
     AlignedBuffer<float> own = parameters_of(member);
-    const Agreement agreement = make(member, own.span());
+    const SyncPointer agreement = make(member, own.span());
     ready.arrive_and_wait();
     if (member == 0) {
       while (state.KeepRunning()) agreement->meet(own.span());
@@ -93,7 +92,7 @@ void meet_in_threads(benchmark::State& state, int members, bool in_rounds, const
   take_part(0);
 }
 
-void meet_in_rounds(benchmark::State& state, int members, const AgreementFactory& make) {
+void meet_in_rounds(benchmark::State& state, int members, const SyncFactory& make) {
   SharedMailboxes mailboxes(members);
   std::deque<SharedMemoryTransport> transports;
   for (int member = 0; member < members; ++member) transports.emplace_back(mailboxes, member);
@@ -111,17 +110,17 @@ void meet_in_pairs(benchmark::State& state, int members) {
   });
 }
 
-void meet_as_rank(benchmark::State& state, MpiSession& session, const AgreementFactory& make) {
+void meet_as_rank(benchmark::State& state, MpiSession& session, const SyncFactory& make) {
   AlignedBuffer<float> own = parameters_of(session.rank());
   MpiTransport transport(session);
-  const Agreement agreement = make(transport, own.span());
+  const SyncPointer agreement = make(transport, own.span());
   measure_ranks(state, session, kBatch, [&](benchmark::IterationCount meetings) {
     for (benchmark::IterationCount i = 0; i < meetings; ++i) agreement->meet(own.span());
   });
   count_meetings(state, session.size(), *agreement, true);
 }
 
-void register_meeting(const std::string& kind, int members, const AgreementFactory& make,
+void register_meeting(const std::string& kind, int members, const SyncFactory& make,
                       std::optional<MpiSession>& session) {
   const std::string name = "meeting/" + kind;
   const std::string count = "/members:" + std::to_string(members);
@@ -130,17 +129,25 @@ void register_meeting(const std::string& kind, int members, const AgreementFacto
                [=, &session](benchmark::State& state) { meet_as_rank(state, *session, make); });
 }
 
+// A method that takes --graph has a row for each graph.
+void register_method(const SyncMethod& method, std::optional<MpiSession>& session) {
+  const bool takes_graph = std::ranges::count(method.defining_options, "graph") > 0;
+  for (const int members : {2, 4}) {
+    for (const GossipTopology graph : kGossipTopologies) {
+      if (graph != GossipTopology::kRing && (members == 2 || !takes_graph)) continue;
+      const std::string name(takes_graph ? name_of(graph) : method.name);
+      register_meeting(name, members, factory_of(method, members, graph), session);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace prl
 
 int main(int argc, char** argv) {
   std::optional<prl::MpiSession> session;
   if (prl::launched_by_mpi()) session.emplace();
-  for (const int members : {2, 4}) prl::register_meeting("server", members, prl::at_a_server, session);
-  prl::register_meeting("ring", 2, prl::over(prl::GossipTopology::kRing), session);
-  for (const prl::GossipTopology graph : prl::kGossipTopologies) {
-    prl::register_meeting(std::string(name_of(graph)), 4, prl::over(graph), session);
-  }
+  for (const prl::SyncMethod& method : prl::sync_methods()) prl::register_method(method, session);
   for (const int members : {2, 4}) {
     prl::register_local("meeting/pairs/threads/members:" + std::to_string(members),
                         [=](benchmark::State& state) { prl::meet_in_pairs(state, members); });

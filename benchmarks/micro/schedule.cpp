@@ -19,10 +19,10 @@
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
 #include "core/numerics/aligned_buffer.hpp"
-#include "parallel/schedule/companions.hpp"
 #include "parallel/schedule/parameter_versions.hpp"
 #include "parallel/schedule/trajectory_queues.hpp"
 #include "parallel/transport/core_share.hpp"
+#include "parallel/workers/worker_group.hpp"
 
 namespace prl {
 namespace {
@@ -95,12 +95,12 @@ void read_versions(ParameterVersions& versions, Turns& turns, Reading reading, c
   }
 }
 
-void pass_versions(benchmark::State& state, CompanionPlace place, Reading reading) {
+void pass_versions(benchmark::State& state, WorkerPlace place, Reading reading) {
   Versions v;
   SharedRegion region("turns", SharedRegion::bytes_for<Turns>(1));
   Turns& turns = region.make<Turns>();
   const Waiter waiter = waiter_for(2);
-  const Companions actor(
+  const WorkerGroup actor(
       place, 2, [&](int) { read_versions(v.versions, turns, reading, waiter); },
       [&turns] {
         turns.ended.store(true);
@@ -139,11 +139,11 @@ RequiredWork work_of_segment(int actors, std::size_t segment_bytes) {
   return {.crossing_bytes = bytes, .hand_overs = actors == 1 ? 2.0 : 0.0, .cores = cores};
 }
 
-void pass_trajectories(benchmark::State& state, CompanionPlace place, int actors, std::size_t bytes) {
+void pass_trajectories(benchmark::State& state, WorkerPlace place, int actors, std::size_t bytes) {
   SharedRegion region("trajectories", TrajectoryQueues::bytes_for(actors, kQueueDepth, bytes));
-  TrajectoryQueues queues(region, actors, kQueueDepth, bytes);
+  TrajectoryQueues queues(region, actors, kQueueDepth, bytes, ExchangeOrder::kArrival);
   const Waiter waiter = waiter_for(actors + 1);
-  const Companions others(
+  const WorkerGroup others(
       place, actors + 1, [&](int worker) { write_segments(queues, worker - 1, bytes, waiter); },
       [&queues] { queues.end(); });
   const CoreShare share(0, actors + 1);
@@ -167,7 +167,7 @@ void add(const std::string& name, const std::function<void(benchmark::State&)>& 
   benchmark::RegisterBenchmark(name.c_str(), function)->UseRealTime();
 }
 
-void register_place(const std::string& name, CompanionPlace place) {
+void register_place(const std::string& name, WorkerPlace place) {
   add("schedule/version/" + name, [place](benchmark::State& state) { pass_versions(state, place, Reading::kByCopy); });
   add("schedule/version_in_place/" + name,
       [place](benchmark::State& state) { pass_versions(state, place, Reading::kInPlace); });
@@ -185,7 +185,7 @@ void register_place(const std::string& name, CompanionPlace place) {
 int main(int argc, char** argv) {
   prl::add("schedule/publish", prl::publish);
   prl::add("schedule/pick_up", prl::pick_up);
-  prl::register_place("threads", prl::CompanionPlace::kThreads);
-  prl::register_place("processes", prl::CompanionPlace::kProcesses);
+  prl::register_place("threads", prl::WorkerPlace::kThreads);
+  prl::register_place("processes", prl::WorkerPlace::kProcesses);
   return prl::run_benchmarks(argc, argv);
 }

@@ -110,7 +110,9 @@ struct Agreed {
 
 std::vector<SteadyLoop> communication_loops() {
   std::vector<SteadyLoop> loops;
-  for (const char* name : {"fp16", "bf16", "int8", "top-k:0.01", "random-k:0.01"}) loops.push_back(encoding(name));
+  for (const std::string& name : codec_examples()) {
+    if (!parse_codec(name).sums_factors()) loops.push_back(encoding(name));
+  }
   loops.push_back(factoring());
   return loops;
 }

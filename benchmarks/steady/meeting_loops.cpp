@@ -50,7 +50,7 @@ template <typename Make>
 SteadyLoop by_messages(const std::string& name, int members, const Make& make) {
   struct Member {
     SharedMemoryTransport transport;
-    std::unique_ptr<ParameterAgreement<float>> agreement;
+    std::unique_ptr<ParameterSync<float>> agreement;
     Meeting meet(std::span<float> parameters) { return agreement->meet(parameters); }
   };
   const auto mailboxes = std::make_shared<SharedMailboxes>(members);
@@ -159,7 +159,7 @@ SteadyLoop running_freely() {
     SharedRegion region{"versions and trajectories",
                         ParameterVersions::bytes_for(1, kFloats) + TrajectoryQueues::bytes_for(1, 1, kSegmentBytes)};
     ParameterVersions versions{region, 1, kFloats};
-    TrajectoryQueues queues{region, 1, 1, kSegmentBytes};
+    TrajectoryQueues queues{region, 1, 1, kSegmentBytes, ExchangeOrder::kArrival};
     std::vector<float> parameters = std::vector<float>(kFloats);
     Waiter waiter = waiter_for(2);
   };

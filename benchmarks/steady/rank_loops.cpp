@@ -67,7 +67,7 @@ template <typename Make>
 SteadyLoop meeting(MpiSession& session, const std::string& name, const Make& make) {
   struct Met {
     MpiTransport transport;
-    std::unique_ptr<ParameterAgreement<float>> agreement;
+    std::unique_ptr<ParameterSync<float>> agreement;
     std::vector<float> own = std::vector<float>(kFloats, 1.0F);
   };
   const auto met = std::make_shared<Met>(Met{MpiTransport(session), nullptr});

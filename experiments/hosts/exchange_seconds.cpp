@@ -66,8 +66,8 @@ class IdleLearner final : public Learner {
   AlignedBuffer<float> gradient_;
 };
 
-std::unique_ptr<ParameterAgreement<float>> make_meeting(const std::string& form, Transport& transport,
-                                                        std::span<const float> parameters) {
+std::unique_ptr<ParameterSync<float>> make_meeting(const std::string& form, Transport& transport,
+                                                   std::span<const float> parameters) {
   if (form == "server") return std::make_unique<ServerAverage<float>>(transport, parameters);
   if (form == "gossip-ring") return make_gossip<float>(transport, GossipTopology::kRing, 1, parameters.size());
   if (form == "gossip-exponential")
@@ -103,7 +103,7 @@ class Exchange {
 
  private:
   IdleLearner learner_;
-  std::unique_ptr<ParameterAgreement<float>> meeting_;
+  std::unique_ptr<ParameterSync<float>> meeting_;
   std::unique_ptr<GradientAgreement> update_;
 };
 

@@ -11,8 +11,7 @@ std::size_t sets_of_averages(int workers, AverageSharing averages) {
 
 }  // namespace
 
-HogwildParameters::HogwildParameters(int workers, std::size_t parameter_count, AverageSharing averages,
-                                     ExchangeOrder order)
+HogwildParameters::HogwildParameters(int workers, std::size_t parameter_count, AverageSharing averages)
     : parameter_count_(parameter_count),
       region_("parameters that workers share",
               SharedRegion::bytes_for<FloatPair>(RelaxedFloats::cells_for(parameter_count)) *
@@ -27,13 +26,17 @@ HogwildParameters::HogwildParameters(int workers, std::size_t parameter_count, A
       sets_(sets_of_averages(workers, averages)) {
   const std::span<Updates> updates = region_.carve<Updates>(sets_);
   for (std::size_t set = 0; set < sets_; ++set) {
-    SharedParameters shared{parameters_, {}, &updates[set].count, &counts_.rounds, order == ExchangeOrder::kRoundRobin};
+    SharedParameters shared{parameters_, {}, &updates[set].count, &counts_.rounds};
     for (RelaxedFloats& average : shared.averages) {
       average = RelaxedFloats(region_.carve<FloatPair>(RelaxedFloats::cells_for(parameter_count)));
     }
     shared_.push_back(shared);
   }
   if (sets_ == 1) shared_.resize(static_cast<std::size_t>(workers), SharedParameters(shared_.front()));
+}
+
+void HogwildParameters::follow(const ExchangeGate& gate) {
+  for (SharedParameters& shared : shared_) shared.repeatable_rounds = gate.repeatable();
 }
 
 void HogwildState::add_state(RunState& state) {

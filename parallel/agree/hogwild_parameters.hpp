@@ -16,7 +16,7 @@
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/numerics/relaxed_floats.hpp"
 #include "core/run_state.hpp"
-#include "parallel/transport/rotation.hpp"
+#include "parallel/transport/exchange_gate.hpp"
 #include "parallel/transport/shared_lock.hpp"
 #include "parallel/transport/shared_region.hpp"
 
@@ -36,10 +36,12 @@ struct HogwildState {
 class HogwildParameters {
  public:
   // Zeros. Throws std::runtime_error where there is no memory.
-  HogwildParameters(int workers, std::size_t parameter_count, AverageSharing averages,
-                    ExchangeOrder order = ExchangeOrder::kArrival);
+  HogwildParameters(int workers, std::size_t parameter_count, AverageSharing averages);
   HogwildParameters(const HogwildParameters&) = delete;
   HogwildParameters& operator=(const HogwildParameters&) = delete;
+
+  // Tells the optimisers whether workers step one after the other. Call it before any learner is made.
+  void follow(const ExchangeGate& gate);
 
   std::size_t size() const { return parameter_count_; }
   std::size_t size_bytes() const { return parameter_count_ * sizeof(float); }

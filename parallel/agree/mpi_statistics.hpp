@@ -7,8 +7,8 @@
 
 #include "core/statistics_pool.hpp"
 #include "parallel/agree/server/mpi_server_messages.hpp"
-#include "parallel/transport/mpi/mpi_blocking.hpp"
-#include "parallel/transport/rotation.hpp"
+#include "parallel/transport/exchange_gate.hpp"
+#include "parallel/transport/mpi/mpi_channel.hpp"
 
 namespace prl {
 
@@ -18,16 +18,18 @@ class MpiStatisticsServer {
   MpiStatisticsServer(const MpiSession& session, std::span<const float> initial)
       : session_(session), values_(initial.begin(), initial.end()), batch_(initial.size()), answer_(initial.size()) {}
 
-  // Answers one call if one has come, and returns whether it did. With a rotation, only the turn's worker is heard.
-  bool poll(Rotation* rotation = nullptr) {
-    const int source = rotation != nullptr ? rotation->whose_turn() : MPI_ANY_SOURCE;
-    const Envelope call = look_for_message(session_, source, kStatisticsCallTag);
-    if (!call.arrived) return false;
-    receive_values(session_, call.source, kStatisticsCallTag, std::span(batch_));
-    if (call.bytes > 0) pool_statistics(values_, batch_);
-    if (call.bytes > 0 && rotation != nullptr) rotation->pass_turn(call.source);
+  // Answers one call if one has come, and returns whether it did. Workers are heard in the gate's order.
+  bool poll(ExchangeGate& gate) {
+    const int source = gate.whose_turn().value_or(MPI_ANY_SOURCE);
+    const MpiChannel<double> calls(session_, kStatisticsCallTag);
+    const std::optional<int> caller = calls.probe(source);
+    if (!caller) return false;
+    if (calls.receive(*caller, batch_) > 0) {
+      pool_statistics(values_, batch_);
+      gate.pass_turn(*caller, true);
+    }
     std::ranges::transform(values_, answer_.begin(), [](double value) { return static_cast<float>(value); });
-    send_values<float>(session_, call.source, kStatisticsAnswerTag, answer_);
+    MpiChannel<float>(session_, kStatisticsAnswerTag).send(*caller, answer_);
     return true;
   }
 
@@ -44,8 +46,8 @@ class MpiStatisticsMember final : public StatisticsPool {
   MpiStatisticsMember(const MpiSession& session, int server) : session_(session), server_(server) {}
 
   void add(std::span<const double> batch, std::span<float> all) override {
-    send_values(session_, server_, kStatisticsCallTag, batch);
-    receive_values(session_, server_, kStatisticsAnswerTag, all);
+    MpiChannel<double>(session_, kStatisticsCallTag).send(server_, batch);
+    MpiChannel<float>(session_, kStatisticsAnswerTag).receive(server_, all);
   }
   void load(std::span<float> all) override { add({}, all); }
 

@@ -5,8 +5,9 @@
 #include <utility>
 
 #include "core/statistics_pool.hpp"
-#include "parallel/transport/rotation.hpp"
+#include "parallel/transport/exchange_gate.hpp"
 #include "parallel/transport/shared_lock.hpp"
+#include "parallel/transport/shared_region.hpp"
 
 namespace prl {
 
@@ -25,7 +26,7 @@ struct SharedStatistics {
 // One learner's access to the pool, which must outlive it.
 class SharedStatisticsMember final : public StatisticsPool {
  public:
-  SharedStatisticsMember(SharedStatistics& pool, RotationPlace place, Waiter waiter)
+  SharedStatisticsMember(SharedStatistics& pool, GatePlace place, Waiter waiter)
       : pool_(pool), place_(std::move(place)), waiter_(std::move(waiter)) {}
 
   void add(std::span<const double> batch, std::span<float> all) override {
@@ -44,7 +45,7 @@ class SharedStatisticsMember final : public StatisticsPool {
 
  private:
   SharedStatistics& pool_;
-  RotationPlace place_;
+  GatePlace place_;
   Waiter waiter_;
 };
 

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "core/rollouts/segment.hpp"
-#include "parallel/transport/rotation.hpp"
+#include "parallel/transport/exchange_gate.hpp"
 
 namespace prl {
 

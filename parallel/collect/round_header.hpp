@@ -13,7 +13,7 @@ struct RoundHeader {
   RoundCommand command = RoundCommand::kCollect;
   std::uint16_t flag = 1;           // command: step costs are charged; answer: the worker's part is complete
   float receiving_seconds = 0.0F;   // answer only: to take the weights in, once they were on their way
-  double collecting_seconds = 0.0;  // of an answer; a permit for an asynchronous actor has the run's round here
+  double collecting_seconds = 0.0;  // answer only
 };
 static_assert(sizeof(RoundHeader) == 16, "counted as 16 bytes of control");
 

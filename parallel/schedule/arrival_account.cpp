@@ -32,7 +32,6 @@ ArrivalAccount::ArrivalAccount(const CollectionPlan& plan, TrajectoryQueues& que
                                std::function<void()> wake)
     : ArrivalAccount(plan) {
   if (plan.max_lag) gate_ = std::make_unique<LagGate>(*plan.max_lag, queues, versions, std::move(wake));
-  if (plan.order == ExchangeOrder::kRoundRobin) rotation_ = std::make_unique<Rotation>(plan.workers);
 }
 
 void ArrivalAccount::release(TrajectoryQueues& queues, const TrajectoryQueues::Taken& taken) {
@@ -40,24 +39,10 @@ void ArrivalAccount::release(TrajectoryQueues& queues, const TrajectoryQueues::T
   queues.release(taken, version_at_take_);
 }
 
-TrajectoryQueues::Taken ArrivalAccount::take_in_turn(TrajectoryQueues& queues, const Waiter& waiter) {
-  while (true) {
-    const int actor = rotation_->whose_turn();
-    queues.await_change([&] { return !queues.is_empty(actor) || queues.is_closed(actor); }, waiter);
-    rotation_->pass_turn(actor);
-    if (!queues.is_empty(actor)) return queues.oldest_of(actor);
-    // The actor is gone for good. If all are, the watch ends the run.
-    if (waiter.watch) waiter.watch();
-  }
-}
-
 void ArrivalAccount::take(TrajectoryQueues& queues, const Waiter& waiter, bool charged,
                           SegmentSource::Arrival& arrival) {
   const double start_seconds = monotonic_seconds();
-  const auto take_next = [&] {
-    if (rotation_) return take_in_turn(queues, waiter);
-    return gate_ ? gate_->take(waiter) : queues.take(waiter);
-  };
+  const auto take_next = [&] { return gate_ ? gate_->take(waiter) : queues.take(waiter); };
   arrival.taken = take_next();
   while (arrival.taken.note.charged != charged) {
     dropped_[static_cast<std::size_t>(arrival.taken.actor)] = 1;

@@ -38,21 +38,18 @@ class ArrivalAccount {
   LagGate* lag_gate() { return gate_.get(); }
 
  private:
-  TrajectoryQueues::Taken take_in_turn(TrajectoryQueues& queues, const Waiter& waiter);
-
   CollectionPlan plan_;
   std::vector<std::uint64_t> last_version_;  // by actor, of its last segment; ~0 before
   std::vector<char> dropped_;                // by actor, whether segments were since its last arrival
   CommunicationLedger ledger_;
   std::unique_ptr<LagGate> gate_;
-  std::unique_ptr<Rotation> rotation_;
   std::uint64_t version_at_take_ = 0;
 };
 
 // Returns the plan. Throws std::invalid_argument if its environments are not shared evenly or the depth is below 1.
 const CollectionPlan& checked_free_plan(const CollectionPlan& plan, int queue_depth);
 
-// The versions that actors in a rotation may still ask for, and the latest one. It is 0 in the order of arrival.
+// The versions that actors in round-robin order may still ask for, and the latest one. It is 0 in the order of arrival.
 inline std::size_t versions_kept(const CollectionPlan& plan, int queue_depth) {
   if (plan.order == ExchangeOrder::kArrival) return 0;
   return static_cast<std::size_t>(plan.workers) * static_cast<std::size_t>(queue_depth) + 1;

@@ -11,24 +11,24 @@ namespace prl {
 HogwildWorker::HogwildWorker(HogwildParameters& parameters, int worker, Actor& actor, Learner& learner,
                              const SegmentView& segment, std::optional<double> solved_return,
                              std::optional<Waiter> lock_waiter)
-    : FreeWorker(worker, actor, learner, segment, solved_return),
+    : AsyncWorker(worker, actor, learner, segment, solved_return),
       parameters_(parameters),
       lock_waiter_(std::move(lock_waiter)),
       pushes_at_copy_(parameters.pushes()) {}
 
 void HogwildWorker::prepare(SegmentReport& report) {
-  if (!in_rotation()) pushes_at_copy_ = pull(report);
+  if (!pulls_in_turn()) pushes_at_copy_ = pull(report);
 }
 
 void HogwildWorker::learn(SegmentReport& report) {
   const auto pull_again = [&](int update) {
-    if (update > 0 && !in_rotation()) pull(report);
+    if (update > 0 && !pulls_in_turn()) pull(report);
   };
   take_updates(learner(), pull_again, [&](int update) {
     await_turn();
     const std::uint64_t pushes_before = push(report);
     if (update == 0) report.lag = static_cast<long>(pushes_before - pushes_at_copy_);
-    if (in_rotation()) pushes_at_copy_ = pull(report);
+    if (pulls_in_turn()) pushes_at_copy_ = pull(report);
     pass_turn(update + 1 == learner().updates_due());
   });
 }

@@ -7,7 +7,7 @@
 // The copies between a segment's updates are left away after its last. With one worker every copy is what it has written
 // itself, and the rule's lock-step rounds come out, bit by bit.
 //
-// In a rotation, a step and the copy after it are one turn, and the last copy replaces the one before the next segment.
+// In a repeatable order, a step and the copy after it are one turn, and the last copy replaces the one before the next segment.
 // The worker must then begin with the shared parameters' values.
 //
 // Source: Mnih et al., "Asynchronous methods for deep reinforcement learning" (ICML 2016), algorithm S3 (A3C), of which
@@ -21,13 +21,13 @@
 #include <optional>
 
 #include "parallel/agree/hogwild_parameters.hpp"
-#include "parallel/schedule/free_worker.hpp"
+#include "parallel/schedule/async_worker.hpp"
 
 namespace prl {
 
-class HogwildWorker final : public FreeWorker {
+class HogwildWorker final : public AsyncWorker {
  public:
-  // `learner` steps parameters.shared(worker) (see FreeWorker). With a waiter copies and steps are under the parameters'
+  // `learner` steps parameters.shared(worker) (see AsyncWorker). With a waiter copies and steps are under the parameters'
   // lock.
   HogwildWorker(HogwildParameters& parameters, int worker, Actor& actor, Learner& learner, const SegmentView& segment,
                 std::optional<double> solved_return = std::nullopt, std::optional<Waiter> lock_waiter = std::nullopt);

@@ -8,7 +8,7 @@ namespace prl {
 
 PairWorker::PairWorker(PairMember<float>& pairs, int worker, Actor& actor, Learner& learner, const SegmentView& segment,
                        int segments_between_meetings, std::optional<double> solved_return)
-    : FreeWorker(worker, actor, learner, segment, solved_return),
+    : AsyncWorker(worker, actor, learner, segment, solved_return),
       pairs_(pairs),
       segments_between_meetings_(segments_between_meetings) {}
 

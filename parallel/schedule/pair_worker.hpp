@@ -10,13 +10,13 @@
 #pragma once
 
 #include "parallel/agree/gossip/pair_member.hpp"
-#include "parallel/schedule/free_worker.hpp"
+#include "parallel/schedule/async_worker.hpp"
 
 namespace prl {
 
-class PairWorker final : public FreeWorker {
+class PairWorker final : public AsyncWorker {
  public:
-  // `learner` has parameters and gradient of its own (see FreeWorker), the own copy's to begin with. `pairs` must outlive
+  // `learner` has parameters and gradient of its own (see AsyncWorker), the own copy's to begin with. `pairs` must outlive
   // it.
   PairWorker(PairMember<float>& pairs, int worker, Actor& actor, Learner& learner, const SegmentView& segment,
              int segments_between_meetings, std::optional<double> solved_return = std::nullopt);

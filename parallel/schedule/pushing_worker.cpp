@@ -8,17 +8,17 @@ namespace prl {
 
 PushingWorker::PushingWorker(GradientServer& server, int worker, Actor& actor, Learner& learner,
                              const SegmentView& segment, std::optional<double> solved_return)
-    : FreeWorker(worker, actor, learner, segment, solved_return), server_(server) {}
+    : AsyncWorker(worker, actor, learner, segment, solved_return), server_(server) {}
 
 void PushingWorker::learn(SegmentReport& report) {
   const auto pull_again = [&](int update) {
-    if (update > 0 && !in_rotation()) pull(report);
+    if (update > 0 && !pulls_in_turn()) pull(report);
   };
   take_updates(learner(), pull_again, [&](int update) {
     const long lag = push(update + 1 == learner().updates_due(), report);
     if (update == 0) report.lag = lag;
     learner().finish_update();
-    if (in_rotation()) pull(report);
+    if (pulls_in_turn()) pull(report);
   });
 }
 

@@ -11,19 +11,19 @@
 #include <optional>
 
 #include "parallel/agree/server/gradient_server.hpp"
-#include "parallel/schedule/free_worker.hpp"
+#include "parallel/schedule/async_worker.hpp"
 
 namespace prl {
 
-class PushingWorker final : public FreeWorker {
+class PushingWorker final : public AsyncWorker {
  public:
-  // `learner` has parameters and gradient of its own, which nothing but `server` changes (see FreeWorker).
+  // `learner` has parameters and gradient of its own, which nothing but `server` changes (see AsyncWorker).
   PushingWorker(GradientServer& server, int worker, Actor& actor, Learner& learner, const SegmentView& segment,
                 std::optional<double> solved_return = std::nullopt);
 
  private:
   void prepare(SegmentReport& report) override {
-    if (!in_rotation()) pull(report);
+    if (!pulls_in_turn()) pull(report);
   }
   void learn(SegmentReport& report) override;
   void pull(SegmentReport& report);

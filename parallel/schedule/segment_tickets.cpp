@@ -11,16 +11,16 @@ std::size_t SegmentTickets::bytes_for(int workers, std::uint64_t most_open) {
          SharedRegion::bytes_for<Words>(1);
 }
 
-SegmentTickets::SegmentTickets(SharedRegion& region, int workers, std::uint64_t most_open, ExchangeOrder order)
+SegmentTickets::SegmentTickets(SharedRegion& region, int workers, std::uint64_t most_open, const ExchangeGate& gate)
     : seats_(region.carve<Seat>(static_cast<std::size_t>(workers))),
       slots_(region.carve<Slot>(most_open)),
       words_(region.make<Words>()),
-      in_rotation_(order == ExchangeOrder::kRoundRobin) {}
+      gate_(gate) {}
 
 void SegmentTickets::draw(Seat& own, const Waiter& waiter) {
   const SharedLockHold held(words_.lock, waiter);
-  const auto worker = static_cast<std::uint64_t>(&own - seats_.data());
-  own.ticket.store(in_rotation_ ? own.finished.load() * seats_.size() + worker : words_.tickets.load());
+  const auto worker = static_cast<int>(&own - seats_.data());
+  own.ticket.store(gate_.next_segment(worker, own.finished.load(), words_.tickets.load()));
   own.has_ticket.store(true);
   words_.tickets.store(own.ticket.load() + 1);
 }
@@ -42,7 +42,7 @@ void SegmentTickets::finish(int worker, const SegmentReport& report, const Waite
   Seat& own = seat(worker);
   {
     const SharedLockHold held(words_.lock, waiter);
-    const std::uint64_t number = in_rotation_ ? own.ticket.load() : words_.finished.load();
+    const std::uint64_t number = gate_.next_segment(worker, own.finished.load(), words_.finished.load());
     own.finished_after = own.finished.load() + 1;
     own.reporting.store(number + 1);
     Slot& next = slot(number);

@@ -19,8 +19,8 @@
 #include "core/learner.hpp"
 #include "core/numerics/aligned_buffer.hpp"
 #include "parallel/transport/doorbell.hpp"
+#include "parallel/transport/exchange_gate.hpp"
 #include "parallel/transport/fault_counts.hpp"
-#include "parallel/transport/rotation.hpp"
 #include "parallel/transport/shared_lock.hpp"
 #include "parallel/transport/shared_region.hpp"
 
@@ -51,9 +51,9 @@ class SegmentTickets {
  public:
   static std::size_t bytes_for(int workers, std::uint64_t most_open);
 
-  // At most `most_open` segments may be open and not reported, in `region`, which must outlive this. None is open.
-  SegmentTickets(SharedRegion& region, int workers, std::uint64_t most_open,
-                 ExchangeOrder order = ExchangeOrder::kArrival);
+  // At most `most_open` segments may be open and not reported, and none is open yet. `region` and `gate` must outlive
+  // the tickets.
+  SegmentTickets(SharedRegion& region, int workers, std::uint64_t most_open, const ExchangeGate& gate);
 
   // Any worker, of which each is at one segment at a time: it begins a segment, if its ticket is below the limit, and
   // finishes it or gives it up. They throw what the waiter's watch throws.
@@ -135,7 +135,7 @@ class SegmentTickets {
   std::span<Seat> seats_;
   std::span<Slot> slots_;
   Words& words_;
-  bool in_rotation_;
+  const ExchangeGate& gate_;
   std::uint64_t taken_ = 0;  // worker 0's
 };
 

@@ -6,10 +6,10 @@
 
 namespace prl {
 
-ServerWorker::ServerWorker(ParameterAgreement<float>& agreement, int worker, Actor& actor, Learner& learner,
+ServerWorker::ServerWorker(ParameterSync<float>& agreement, int worker, Actor& actor, Learner& learner,
                            const SegmentView& segment, int segments_between_meetings,
                            std::optional<double> solved_return)
-    : FreeWorker(worker, actor, learner, segment, solved_return),
+    : AsyncWorker(worker, actor, learner, segment, solved_return),
       agreement_(agreement),
       segments_between_meetings_(segments_between_meetings) {}
 

@@ -7,24 +7,23 @@
 // Source: document D2, section 4.2. The optimiser's moments are the worker's own, as in lock-step.
 #pragma once
 
-#include "parallel/agree/parameter_agreement.hpp"
-#include "parallel/schedule/free_worker.hpp"
+#include "parallel/agree/parameter_sync.hpp"
+#include "parallel/schedule/async_worker.hpp"
 
 namespace prl {
 
-class ServerWorker final : public FreeWorker {
+class ServerWorker final : public AsyncWorker {
  public:
-  // `learner` has parameters and gradient of its own (see FreeWorker), the server's to begin with. `agreement` must
+  // `learner` has parameters and gradient of its own (see AsyncWorker), the server's to begin with. `agreement` must
   // outlive it.
-  ServerWorker(ParameterAgreement<float>& agreement, int worker, Actor& actor, Learner& learner,
-               const SegmentView& segment, int segments_between_meetings,
-               std::optional<double> solved_return = std::nullopt);
+  ServerWorker(ParameterSync<float>& agreement, int worker, Actor& actor, Learner& learner, const SegmentView& segment,
+               int segments_between_meetings, std::optional<double> solved_return = std::nullopt);
 
  private:
   void prepare(SegmentReport&) override {}
   void learn(SegmentReport& report) override;
 
-  ParameterAgreement<float>& agreement_;
+  ParameterSync<float>& agreement_;
   int segments_between_meetings_;
 };
 

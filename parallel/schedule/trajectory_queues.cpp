@@ -24,7 +24,7 @@ TrajectoryQueues::TrajectoryQueues(SharedRegion& region, int actors, int depth, 
       slots_(region.carve<Slot>(slot_count(actors, depth))),
       storage_(region.carve<std::byte>(slot_count(actors, depth) * slot_bytes_)),
       shared_(region.make<Shared>()),
-      in_rotation_(order == ExchangeOrder::kRoundRobin) {}
+      gate_(make_gate(order, actors)) {}
 
 std::span<std::byte> TrajectoryQueues::await_free(int actor, const Waiter& waiter) {
   Queue& queue = queues_[static_cast<std::size_t>(actor)];
@@ -42,12 +42,12 @@ std::span<std::byte> TrajectoryQueues::free_slot(int actor) {
 }
 
 std::optional<std::uint64_t> TrajectoryQueues::version_due(int actor) const {
-  if (!in_rotation_) return std::nullopt;
+  if (!gate_->repeatable()) return std::nullopt;
   return slots_[slot_index(actor, put_by(actor))].next_version;
 }
 
 std::uint64_t TrajectoryQueues::begin_rollout(int actor) {
-  return in_rotation_ ? put_by(actor) : shared_.begun.fetch_add(1) / queues_.size();
+  return gate_->next_segment(actor, put_by(actor), shared_.begun.fetch_add(1)) / queues_.size();
 }
 
 void TrajectoryQueues::put(int actor, const TrajectoryNote& note) {
@@ -94,6 +94,13 @@ int TrajectoryQueues::first_arrival() const {
 }
 
 TrajectoryQueues::Taken TrajectoryQueues::take(const Waiter& waiter) {
+  while (const std::optional<int> turn = gate_->whose_turn()) {
+    await_change([&] { return !is_empty(*turn) || is_closed(*turn); }, waiter);
+    gate_->pass_turn(*turn, true);
+    if (!is_empty(*turn)) return oldest_of(*turn);
+    // The actor is gone for good. If all are, the watch ends the run.
+    if (waiter.watch) waiter.watch();
+  }
   int actor = -1;
   shared_.arrived.wait([&] { return (actor = first_arrival()) >= 0; }, waiter);
   return oldest_of(actor);

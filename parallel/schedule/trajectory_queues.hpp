@@ -1,16 +1,17 @@
 // Bounded queues of trajectories from actors to one learner, in shared memory: a ring of slots an actor, written and read
 // in place. A full queue makes its actor wait, an empty set of queues the learner; nothing is dropped. The learner takes
-// what came first, whichever actor it is from, unless a LagGate or a Rotation chooses (arrival_account.hpp).
+// the actors' trajectories in the order of an ExchangeGate, unless a LagGate chooses (arrival_account.hpp).
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 
 #include "core/rollouts/segment.hpp"
 #include "parallel/transport/doorbell.hpp"
-#include "parallel/transport/rotation.hpp"
+#include "parallel/transport/exchange_gate.hpp"
 #include "parallel/transport/shared_region.hpp"
 
 namespace prl {
@@ -31,8 +32,7 @@ class TrajectoryQueues {
   static std::size_t bytes_for(int actors, int depth, std::size_t slot_bytes);
 
   // `depth` slots of `slot_bytes` an actor, in `region`, which must outlive this.
-  TrajectoryQueues(SharedRegion& region, int actors, int depth, std::size_t slot_bytes,
-                   ExchangeOrder order = ExchangeOrder::kArrival);
+  TrajectoryQueues(SharedRegion& region, int actors, int depth, std::size_t slot_bytes, ExchangeOrder order);
 
   int actors() const { return static_cast<int>(queues_.size()); }
   std::size_t depth() const { return depth_; }
@@ -41,7 +41,7 @@ class TrajectoryQueues {
   std::span<std::byte> await_free(int actor, const Waiter& waiter);
   // The same without waiting: empty if there is none.
   std::span<std::byte> free_slot(int actor);
-  // Actor, with a free slot: the version to act with in a rotation. Otherwise it is empty, which means the latest.
+  // Actor, with a free slot: the version to act with in a repeatable order. Empty means the latest.
   std::optional<std::uint64_t> version_due(int actor) const;
   // Actor: counts a rollout as begun, and returns the run's round that it belongs to, from 0.
   std::uint64_t begin_rollout(int actor);
@@ -58,7 +58,7 @@ class TrajectoryQueues {
   bool is_full(int actor) const { return put_by(actor) - queue_of(actor).released.load() >= depth_; }
   double last_put_seconds(int actor) const { return queue_of(actor).last_put_seconds.load(); }
 
-  // Learner: waits for the trajectories that came first. They stay until release().
+  // Learner: waits for the next trajectories in the gate's order. They stay until release().
   struct Taken {
     int actor;
     TrajectoryNote note;
@@ -67,7 +67,7 @@ class TrajectoryQueues {
   };
   // Throws what the waiter's watch throws.
   Taken take(const Waiter& waiter);
-  // In a rotation, the slot's next rollout is to act with `next_version`.
+  // In a repeatable order, the slot's next rollout is to act with `next_version`.
   void release(const Taken& taken, std::uint64_t next_version = 0);
 
   // Learner: the actor gets no free slot once it has put `total` times. There is no limit before the first call.
@@ -121,7 +121,7 @@ class TrajectoryQueues {
   std::span<Slot> slots_;         // [actors][depth]
   std::span<std::byte> storage_;  // [actors][depth][slot_bytes]
   Shared& shared_;
-  bool in_rotation_;
+  std::unique_ptr<ExchangeGate> gate_;
 };
 
 }  // namespace prl

@@ -6,8 +6,8 @@
 
 #include "core/stepping/step_cost.hpp"
 #include "parallel/transport/core_share.hpp"
-#include "parallel/transport/nursery.hpp"
 #include "parallel/transport/shared_region.hpp"
+#include "parallel/workers/worker_group.hpp"
 
 namespace prl {
 namespace {
@@ -86,7 +86,7 @@ class ReplaceableTeam {
 };
 
 // Whether a member has done steps since it was last asked for.
-Nursery::Recover progress_by(std::span<const StepCount> counts) {
+ForkServer::Recover progress_by(std::span<const StepCount> counts) {
   return [counts, seen = std::vector<std::uint64_t>(counts.size(), 0)](int member) mutable {
     const auto place = static_cast<std::size_t>(member);
     const std::uint64_t steps = counts[place].steps.load();
@@ -100,13 +100,13 @@ FreeTeamRun run_free_team(TeamPlace place, int workers, const std::atomic<bool>&
                           std::span<const StepCount> counts, const TeamWork& work) {
   if (place != TeamPlace::kProcesses) return {run_team(place, workers, stop, work), std::nullopt};
   ReplaceableTeam team(workers);
-  Nursery others(
-      workers, [&](int worker) { team.take_part(worker, waiter_for(workers), nullptr, work); },
+  WorkerGroup others(
+      WorkerPlace::kProcesses, workers, [&](int worker) { team.take_part(worker, waiter_for(workers), nullptr, work); },
       [&team] { team.tell_to_stop(); }, progress_by(counts));
   const Waiter waiter = waiter_for(workers, [&others] { others.check(); });
   team.take_part(0, waiter, &stop, work);
   const double seconds = team.await_end(waiter);
-  return {seconds, others.counts()};
+  return {seconds, others.faults()};
 }
 
 }  // namespace prl

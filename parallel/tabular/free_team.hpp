@@ -1,5 +1,5 @@
 // A team whose members wait for nobody while they work (free_updates.hpp). Its processes can die at any moment: the
-// others go on, and another takes the dead one's place (parallel/transport/nursery.hpp) from where its count of steps
+// others go on, and another takes the dead one's place (parallel/workers/fork_server.hpp) from where its count of steps
 // stands.
 #pragma once
 

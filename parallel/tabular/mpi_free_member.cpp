@@ -1,6 +1,6 @@
 #include "parallel/tabular/mpi_free_member.hpp"
 
-#include "parallel/transport/mpi/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_channel.hpp"
 
 namespace prl {
 namespace {
@@ -37,19 +37,13 @@ void MpiFreeMember::tell(bool stop) {
   stops_ = stop;
   told_ = true;
   const char word = stop ? 1 : 0;
-  for (int other = 1; other < workers_; ++other) {
-    check_mpi(MPI_Send(&word, 1, MPI_BYTE, other, kStopTag, session_.communicator()), "tell a worker to stop");
-    session_.ring(other);
-  }
+  for (int other = 1; other < workers_; ++other) MpiChannel<char>(session_, kStopTag).post(other, word);
 }
 
 bool MpiFreeMember::hear() {
-  int arrived = 0;
-  check_mpi(MPI_Iprobe(0, kStopTag, session_.communicator(), &arrived, MPI_STATUS_IGNORE), "look for a word");
-  if (arrived == 0) return false;
-  char word = 0;
-  check_mpi(MPI_Recv(&word, 1, MPI_BYTE, 0, kStopTag, session_.communicator(), MPI_STATUS_IGNORE), "hear a word");
-  stops_ = word != 0;
+  const MpiChannel<char> words(session_, kStopTag);
+  if (!words.probe(0)) return false;
+  stops_ = words.take(0) != 0;
   told_ = true;
   return true;
 }

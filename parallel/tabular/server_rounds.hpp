@@ -1,7 +1,7 @@
 // Workers of a table that learn on their own and meet in lock-step:
 //
 //   each round: worker w of W does the updates (k W + w) L, .. (k W + w) L + L - 1 of round k on its own table, then
-//   all meet (parallel/agree/parameter_agreement.hpp), and each begins the next round from what it has after that: a
+//   all meet (parallel/agree/parameter_sync.hpp), and each begins the next round from what it has after that: a
 //   server's table, or its own mixed with its neighbours'
 //
 // The same bits again for the same number of workers, in threads, processes and ranks.
@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <span>
 
-#include "parallel/agree/parameter_agreement.hpp"
+#include "parallel/agree/parameter_sync.hpp"
 
 namespace prl {
 
@@ -28,7 +28,7 @@ struct ServerPlan {
 // lie with all of them, and returns whether this one has seen enough. Returns the rounds done, the same on every
 // worker. Member: TeamMember, or RankMember (rank_member.hpp).
 template <typename Member, typename Update, typename Look>
-std::uint64_t run_server_rounds(Member& member, const ServerPlan& plan, ParameterAgreement<double>& agreement,
+std::uint64_t run_server_rounds(Member& member, const ServerPlan& plan, ParameterSync<double>& agreement,
                                 const Update& update, std::span<double> own, std::span<double> theta,
                                 const Look& look) {
   const auto workers = static_cast<std::uint64_t>(member.workers());

@@ -31,7 +31,6 @@ struct TeamBoard {
   double start_seconds = 0.0;      // written by the last to arrive
   double finish_seconds = 0.0;
   std::atomic<bool> dismissed{false};
-  Doorbell dismissal;
 };
 
 // One member's view of its team.

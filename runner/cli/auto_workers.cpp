@@ -7,7 +7,7 @@
 
 #include "core/policies/network_module.hpp"
 #include "runner/config/validation_parts.hpp"
-#include "runner/trainers/adaptive_rounds.hpp"
+#include "runner/trainers/auto_threads.hpp"
 
 namespace prl {
 namespace {

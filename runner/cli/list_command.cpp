@@ -354,6 +354,7 @@ int run_list(const std::vector<std::string>& arguments) {
     print_environments();
     print_tables();
     print_presets();
+    fmt::print("\nGradient codecs (--codec)\n  {}\n", fmt::join(codec_forms(), " "));
     print_known_names();
     print_gpu();
     print_matrix();
@@ -369,6 +370,7 @@ int run_list(const std::vector<std::string>& arguments) {
                      {"known_names", known_names_json()},
                      {"modes", modes_json()},
                      {"mode_options", mode_options_json()},
+                     {"codecs", codec_examples()},
                      {"cells", cells_json()},
                      {"tables", tables_json()},
                      {"tabular_cells", tabular_cells_json()}};

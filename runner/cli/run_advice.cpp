@@ -14,7 +14,7 @@
 #include "runner/config/update_threads.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/io/machine.hpp"
-#include "runner/trainers/adaptive_rounds.hpp"
+#include "runner/trainers/auto_threads.hpp"
 
 namespace prl {
 namespace {

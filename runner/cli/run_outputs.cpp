@@ -108,7 +108,7 @@ void RunOutputs::after_evaluation(const Evaluation& evaluation, std::span<const 
   if (!errors_.attempt_for_now([&] { write_policy(files_.best_policy, best); })) unsaved_best_ = std::move(best);
 }
 
-void RunOutputs::after_round(long rounds_done, const TrainingResult& so_far, RoundRunner& rounds) {
+void RunOutputs::after_round(long rounds_done, const TrainingResult& so_far, Trainer& rounds) {
   const RunConfiguration& c = configuration_;
   rounds_done_ = rounds_done;
   contention_.read_if_due();
@@ -116,7 +116,7 @@ void RunOutputs::after_round(long rounds_done, const TrainingResult& so_far, Rou
   rounds.pause();
   const UntimedScope saving;
   // Asynchronous learners have gone on since the round was checked.
-  if (mode_of(c).asynchronous && !all_finite(rounds.parameters())) return;
+  if (mode_of(c).asynchronous && !all_finite(rounds.gather_policy())) return;
   const auto save = [&] {
     earlier_.before_writing(c.checkpoint.file);
     save_checkpoint(c.checkpoint.file, c, {rounds_done, so_far}, rounds);
@@ -124,7 +124,7 @@ void RunOutputs::after_round(long rounds_done, const TrainingResult& so_far, Rou
   if (errors_.attempt_for_now(save)) checkpoint_round_ = rounds_done;
 }
 
-void RunOutputs::save_last_checkpoint(const TrainingResult& result, RoundRunner& rounds) {
+void RunOutputs::save_last_checkpoint(const TrainingResult& result, Trainer& rounds) {
   const RunConfiguration& c = configuration_;
   if (c.checkpoint.file.empty() || checkpoint_round_ == rounds_done_) return;
   if (c.checkpoint.resumed && rounds_done_ == rounds_done_before(c)) {
@@ -169,7 +169,7 @@ void RunOutputs::check_saved_module(std::span<const float> parameters) {
   throw std::runtime_error(warnings_.back());
 }
 
-void RunOutputs::finish(const TrainingResult& result, RoundRunner& rounds, const std::string& error) {
+void RunOutputs::finish(const TrainingResult& result, Trainer& rounds, const std::string& error) {
   const bool in_vain = result.interrupted && rounds_done_ == rounds_done_before(configuration_);
   const auto may_write = [in_vain](const std::filesystem::path& file) {
     return !file.empty() && !(in_vain && std::filesystem::exists(file));

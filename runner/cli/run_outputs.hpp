@@ -28,9 +28,9 @@ class RunOutputs {
 
   void after_evaluation(const Evaluation& evaluation, std::span<const float> parameters);
   // `rounds_done` counts warm-up rounds too. Throws WorkerDied.
-  void after_round(long rounds_done, const TrainingResult& so_far, RoundRunner& rounds);
+  void after_round(long rounds_done, const TrainingResult& so_far, Trainer& rounds);
   // `error` says why the run failed; empty if it did not.
-  void finish(const TrainingResult& result, RoundRunner& rounds, const std::string& error);
+  void finish(const TrainingResult& result, Trainer& rounds, const std::string& error);
   // The accounts are known only after the workers have ended. complete_record() writes them.
   void add_accounting(const Accounting& accounting);
   // Writes the record again if the error or the warnings of other ranks have changed it.
@@ -43,7 +43,7 @@ class RunOutputs {
   Policy policy_of(std::span<const float> parameters) const;
   void adopt_continued_files();
   void write_policy(const std::filesystem::path& file, const Policy& policy);
-  void save_last_checkpoint(const TrainingResult& result, RoundRunner& rounds);
+  void save_last_checkpoint(const TrainingResult& result, Trainer& rounds);
   // Throws std::runtime_error if a user's module has changed in a way that the saved files do not hold.
   void check_saved_module(std::span<const float> parameters);
 

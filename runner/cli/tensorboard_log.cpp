@@ -13,7 +13,7 @@ TensorBoardLog::TensorBoardLog(const std::filesystem::path& folder, const RunCon
   file_.mark_restart(before.warmup_steps + before.environment_steps + 1);
 }
 
-void TensorBoardLog::after_round(const TrainingResult& so_far, const RoundRunner& rounds) {
+void TensorBoardLog::after_round(const TrainingResult& so_far, const Trainer& rounds) {
   if (so_far.curve.empty()) return;
   const CurvePoint& now = so_far.curve.back();
   // A resumed run has written its earlier rounds to another file.

@@ -10,7 +10,7 @@ class TensorBoardLog {
  public:
   TensorBoardLog(const std::filesystem::path& folder, const RunConfiguration& configuration);
 
-  void after_round(const TrainingResult& so_far, const RoundRunner& rounds);
+  void after_round(const TrainingResult& so_far, const Trainer& rounds);
 
  private:
   EventFile file_;

@@ -29,11 +29,11 @@
 #include "runner/config/learner_choice.hpp"
 #include "runner/config/module_choice.hpp"
 #include "runner/io/checkpoint.hpp"
-#include "runner/launch/cell_assembly.hpp"
 #include "runner/launch/gpu_placement.hpp"
 #include "runner/launch/mpi_launch.hpp"
 #include "runner/launch/run_accounting.hpp"
 #include "runner/launch/traced_workers.hpp"
+#include "runner/launch/with_trainer.hpp"
 #include "runner/loop/training_run.hpp"
 #include "runner/process/interrupt.hpp"
 #include "runner/process/turns.hpp"
@@ -176,7 +176,7 @@ int train_in_rounds(const TrainRequest& request, const std::string& actor_place)
     const std::string told = repeats_cause ? error : without_printed_cause(environment, error);
     return told + (unwritten.empty() ? "" : "; " + unwritten) + kept.way_to_go_on();
   };
-  const auto train = [&](RoundRunner& rounds) {
+  const auto train = [&](Trainer& rounds) {
     for (const std::string& warning : configuration.warnings) print_warning(warning);
     Progress progress(files.progress, configuration.rounds_to_run(), configuration.warmup_rounds,
                       rounds_done_before(configuration), configuration.step_budget);
@@ -227,7 +227,7 @@ int train_in_rounds(const TrainRequest& request, const std::string& actor_place)
   };
   begin_accounting(configuration);
   try {
-    if (!run_cell(configuration, layout, environment, train)) return 0;
+    if (!with_trainer(configuration, layout, environment, train)) return 0;
   } catch (const std::exception&) {
     if (result.failure) save_own_trace();
     throw;

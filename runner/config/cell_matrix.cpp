@@ -1,5 +1,7 @@
 #include "runner/config/cell_matrix.hpp"
 
+#include "runner/config/sync_methods.hpp"
+
 namespace prl {
 namespace {
 
@@ -8,7 +10,7 @@ std::vector<ParallelMode> all_parallel_modes() {
   std::vector<ParallelMode> modes;
   for (const CollectMode collect : kCollectModes) {
     for (std::size_t inference = 0; inference < kInferenceNames.size(); ++inference) {
-      for (std::size_t agreement = 0; agreement < kAgreementNames.size(); ++agreement) {
+      for (std::size_t agreement = 0; agreement < agreement_names().size(); ++agreement) {
         for (std::size_t schedule = 0; schedule < kScheduleTerms.size(); ++schedule) {
           modes.push_back({collect, static_cast<InferencePlace>(inference), static_cast<Agreement>(agreement),
                            static_cast<Schedule>(schedule)});

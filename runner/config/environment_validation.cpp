@@ -78,13 +78,14 @@ void validate_environment(const RunConfiguration& c) {
 void validate_round_size(const RunConfiguration& c) {
   const EnvironmentInfo info = environment_of(c).info();
   // The transport would refuse such a message too, but with one error from every rank.
-  const double round_bytes = static_cast<double>(segment_layout(c).block_bytes()) * c.environments;
+  const int most_environments = c.balance == Balance::kSpeed ? c.environments : (c.environments - 1) / c.workers + 1;
+  const double part_bytes = static_cast<double>(segment_layout(c).block_bytes()) * most_environments;
   const ModeDescriptor mode = mode_of(c);
   const bool sends_rounds = info.image && mode.uses_mpi && mode.central_learner;
-  require(!sends_rounds || round_bytes <= std::numeric_limits<int>::max(),
-          fmt::format(
-              "the images of a round take {:.3g} GB, and an MPI message holds 2 GiB: give a smaller --steps-per-round",
-              round_bytes / 1e9));
+  require(!sends_rounds || part_bytes <= std::numeric_limits<int>::max(),
+          fmt::format("one rank's images of a round take {:.3g} GB, and an MPI message holds 2 GiB: give a smaller "
+                      "--steps-per-round or more --workers",
+                      part_bytes / 1e9));
   // Learners index the values of a round with an int.
   const int widest = std::max(info.step_observation_size(), info.head_size);
   const int most_steps = std::numeric_limits<int>::max() / widest;

@@ -14,16 +14,13 @@
 
 namespace prl {
 
-struct CellParts;
+struct TrainerInputs;
 class MpiSession;
-template <typename Scalar>
-class ParameterAgreement;
-class RoundRunner;
+class Trainer;
 struct RunConfiguration;
-class Transport;
 
-// What worker 0 does with the assembled rounds. Other workers never call it.
-using LearnerMain = std::function<void(RoundRunner&)>;
+// What worker 0 does with the trainer. Other workers never call it.
+using LearnerMain = std::function<void(Trainer&)>;
 
 struct ModeDescriptor {
   std::string_view name;  // the title of its row in `prl list`
@@ -68,14 +65,9 @@ struct ModeDescriptor {
   bool learner_outlives_workers = false;           // the learner's state is whole after a worker has died
   std::vector<std::string_view> defining_options;  // a resumed run must repeat them, and --agreement
 
-  // The factories assemble the rounds and call `learner_main` on worker 0. A mode that uses MPI has the second.
-  void (*run)(const CellParts&, const LearnerMain& learner_main) = nullptr;
-  void (*run_as_rank)(const CellParts&, MpiSession&, const LearnerMain& learner_main) = nullptr;
-  // Makes one worker's end of a synchronous server or of gossip.
-  std::unique_ptr<ParameterAgreement<float>> (*make_agreement)(const RunConfiguration&, Transport&,
-                                                               std::span<const float> initial) = nullptr;
-  // Names the learner of a mode that collects on a GPU. It may load LibTorch to find out.
-  std::string_view (*gpu_learner)(const RunConfiguration&) = nullptr;
+  // The factories make the trainer and call `learner_main` on worker 0. A mode that uses MPI has the second.
+  void (*run)(const TrainerInputs&, const LearnerMain& learner_main) = nullptr;
+  void (*run_as_rank)(const TrainerInputs&, MpiSession&, const LearnerMain& learner_main) = nullptr;
 
   bool takes(std::string_view option) const { return std::ranges::count(options, option) > 0; }
 };

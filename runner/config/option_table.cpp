@@ -19,6 +19,7 @@
 #include "runner/config/keyword_arguments.hpp"
 #include "runner/config/sb3_keywords.hpp"
 #include "runner/config/spelling.hpp"
+#include "runner/config/sync_methods.hpp"
 #include "runner/config/validation_parts.hpp"
 
 namespace prl {
@@ -313,16 +314,15 @@ void add_worker_options(OptionList& options, RunConfiguration& c, const ModeDesc
 
 void add_synchronisation_options(OptionList& options, RunConfiguration& c) {
   options
-      .add("--agreement", choice_of(c.agreement, kAgreementNames),
+      .add("--agreement", choice_of(c.agreement, agreement_names()),
            "how learners synchronise; none is one central learner")
       .common()
       .of_mode();
-  options
-      .add("--agree-every", value_of(c.agree_every),
-           "local rounds between parameter synchronisations, with server or gossip")
+  options.add("--agree-every", value_of(c.agree_every), "local rounds between parameter synchronisations")
       .range(1)
       .of_mode(
-          "--agree-every {} is for learners that synchronise parameters: give --agreement server or gossip with it");
+          "--agree-every {} is for learners that synchronise parameters: give a method such as --agreement server with "
+          "it");
   options
       .add("--server-takes", choice_of(c.server_takes, kServerTakesNames),
            "what workers push to an asynchronous parameter server")
@@ -342,9 +342,7 @@ void add_synchronisation_options(OptionList& options, RunConfiguration& c) {
       .of_mode(
           "--broadcast hosts is for MPI ranks that all act with the same weights of a central learner: give --collect "
           "mpi with it, and omit --agreement, --inference and --schedule async");
-  options
-      .add("--codec", parsed_by(parse_codec, c.codec, "CODEC"),
-           "gradient compression: none, fp16, bf16, int8, top-k:F, random-k:F (F a fraction) or power-sgd:R (R a rank)")
+  options.add("--codec", parsed_by(parse_codec, c.codec, "CODEC"), "gradient compression: " + codec_usage())
       .of_mode(
           "--codec {} is only for all-reduce in processes or MPI ranks: give --collect processes or mpi and "
           "--agreement all-reduce with it");

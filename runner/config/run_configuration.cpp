@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "envs/registry.hpp"
+#include "runner/config/sync_methods.hpp"
 #include "runner/config/tabular_configuration.hpp"
 
 namespace prl {
@@ -58,7 +59,9 @@ bool samples_actions(const RunConfiguration& c) {
 std::string name_of(CollectMode mode) { return name_in(kCollectNames, mode); }
 std::string name_of(GpuKernels kernels) { return name_in(kKernelNames, kernels); }
 std::string name_of(InferencePlace place) { return name_in(kInferenceNames, place); }
-std::string name_of(Agreement agreement) { return name_in(kAgreementNames, agreement); }
+std::string name_of(Agreement agreement) {
+  return std::string(agreement_names().at(static_cast<std::size_t>(agreement)));
+}
 std::string name_of(AllReduce all_reduce) { return name_in(kAllReduceNames, all_reduce); }
 std::string name_of(Broadcast broadcast) { return name_in(kBroadcastNames, broadcast); }
 std::string name_of(ServerTakes takes) { return name_in(kServerTakesNames, takes); }

@@ -42,7 +42,7 @@ enum class GpuLearner { kAuto, kInPlace, kProcessor, kKernels };
 enum class InferencePlace { kWorkers, kLearner };
 // How several holders of gradients become one learner: there is but one; they sum their gradients; each steps parameters
 // that all of them share, without locks; each learns by itself and meets the others at a parameter server, or those that
-// a graph connects it with.
+// a graph connects it with. The values from kServer on are the rows of sync_methods(), which need no name here.
 enum class Agreement { kNone, kAllReduce, kHogwild, kServer, kGossip };
 // Whether environments stay with their workers or move to faster ones between rounds.
 enum class Balance { kNone, kSpeed };
@@ -69,8 +69,6 @@ inline constexpr auto kCollectNames =
     std::to_array<std::string_view>({"serial", "threads", "processes", "mpi", "gpu"});
 inline constexpr auto kKernelNames = std::to_array<std::string_view>({"device", "host"});
 inline constexpr auto kInferenceNames = std::to_array<std::string_view>({"workers", "learner"});
-inline constexpr auto kAgreementNames =
-    std::to_array<std::string_view>({"none", "all-reduce", "hogwild", "server", "gossip"});
 inline constexpr auto kServerTakesNames = std::to_array<std::string_view>({"parameters", "gradients"});
 inline constexpr auto kAllReduceNames = std::to_array<std::string_view>(
     {"direct", "ring", "halving-doubling", "library", "shared-memory", "one-barrier", "auto"});
@@ -222,8 +220,7 @@ struct RunConfiguration {
   long rounds_to_run() const { return checkpoint.stop_after > 0 ? checkpoint.stop_after : rounds; }
   double merge_rate_or_mean() const { return merge_rate.value_or(1.0 / workers); }
   // Questions about the mode for the table of modes. Other code reads mode_of().
-  bool learns_from_parts() const { return free_running() || meets_on_parameters(); }
-  bool meets_on_parameters() const { return agreement == Agreement::kServer || gossips(); }
+  bool learns_from_parts() const { return free_running() || mode_of(*this).local_parameters; }
   bool gossips() const { return agreement == Agreement::kGossip; }
   bool needs_gpu() const { return mode_of(*this).needs_gpu; }
   bool free_running() const { return schedule == Schedule::kFreeRunning; }

@@ -126,7 +126,7 @@ void validate_agreement(const RunConfiguration& c, const ModeDescriptor& mode) {
   require(
       can.needs_synchronisation.empty() || (mode.takes("agree_every") && c.refresh_after_merge),
       fmt::format("{}: give --agreement server with it, and omit --refresh-after-merge", can.needs_synchronisation));
-  if (c.codec.kind != CodecKind::kNone) {
+  if (c.codec.compresses()) {
     require(can.why_not_compressed.empty(),
             fmt::format("--codec with {}: {}; omit it", c.algorithm(), can.why_not_compressed));
     require(c.all_reduce == AllReduce::kDirect || c.all_reduce == AllReduce::kAuto,

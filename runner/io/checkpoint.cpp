@@ -124,7 +124,7 @@ void add_environments(const SegmentView& segment, int environments, RunState& st
 }
 
 void save_checkpoint(const std::filesystem::path& path, const RunConfiguration& c, const RunStart& reached,
-                     RoundRunner& rounds) {
+                     Trainer& rounds) {
   RunState state;
   rounds.add_state(state);
   write_with_module(path, c, header_of(c, reached), state);
@@ -212,7 +212,7 @@ bool Checkpoint::has_parameters(std::span<const float> acting) const {
   return std::ranges::equal(saved, acting);
 }
 
-void Checkpoint::hand_over_learner(RoundRunner& rounds) const {
+void Checkpoint::hand_over_learner(Trainer& rounds) const {
   RunState state;
   rounds.add_state(state);
   for (const RunState::Piece& piece : state.pieces()) {
@@ -220,7 +220,7 @@ void Checkpoint::hand_over_learner(RoundRunner& rounds) const {
     RunState::Piece taken = piece;
     if (taken.name.starts_with(kDelayedParameters)) {
       taken.name = kKeptParameters;
-      taken.whole = rounds.parameters().size_bytes();
+      taken.whole = rounds.gather_policy().size_bytes();
     }
     if (!kOfLearner.contains(taken.name)) continue;
     if (file_->size_of(taken.name) != taken.whole) {

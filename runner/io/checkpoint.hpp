@@ -15,7 +15,7 @@
 #include "core/run_state.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/io/checkpoint_file.hpp"
-#include "runner/loop/round_runner.hpp"
+#include "runner/loop/trainer.hpp"
 #include "runner/loop/training_run.hpp"
 
 namespace prl {
@@ -31,7 +31,7 @@ void add_environments(const SegmentView& segment, int environments, RunState& st
 
 // Replaces `path`. Throws std::runtime_error.
 void save_checkpoint(const std::filesystem::path& path, const RunConfiguration& configuration, const RunStart& reached,
-                     RoundRunner& rounds);
+                     Trainer& rounds);
 
 // The same with nothing of the learner but the result's parameters, for a run whose other state is lost.
 void save_parameters_checkpoint(const std::filesystem::path& path, const RunConfiguration& configuration,
@@ -59,7 +59,7 @@ class Checkpoint {
   bool ignores_tau() const { return ignores_tau_; }
   // Overwrites the parameters and what the optimiser keeps of its gradients; rounds and episodes stay the run's own.
   // Throws UsageError if they are of another network or optimiser.
-  void hand_over_learner(RoundRunner& rounds) const;
+  void hand_over_learner(Trainer& rounds) const;
   // Whether the saved parameters begin with these, as they do for a policy that was saved with the checkpoint.
   bool has_parameters(std::span<const float> acting) const;
   void copy_to(const std::filesystem::path& path) const { file_->copy_to(path); }

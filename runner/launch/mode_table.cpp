@@ -11,15 +11,11 @@
 #include "device/rollouts/rollout_network.hpp"
 #include "parallel/agree/thread_update.hpp"
 #include "runner/config/cell_matrix.hpp"
+#include "runner/config/learner_choice.hpp"
+#include "runner/config/sync_methods.hpp"
 #include "runner/config/update_threads.hpp"
 #include "runner/config/validation_parts.hpp"
-#include "runner/launch/central_cells.hpp"
-#include "runner/launch/mpi_learner_cells.hpp"
-#include "runner/launch/parameter_cells.hpp"
-#include "runner/launch/split_cells.hpp"
-#include "runner/trainers/kernel_rounds.hpp"
-#include "runner/trainers/parameter_agreement_of.hpp"
-#include "runner/trainers/resident_rounds.hpp"
+#include "runner/trainers/factories.hpp"
 
 namespace prl {
 namespace {
@@ -133,7 +129,6 @@ void describe_gpu(const RunConfiguration& c, ModeDescriptor& mode) {
   mode.needs_gpu = c.gpu_kernels == GpuKernels::kDevice;
   mode.exact = c.gpu_learner == GpuLearner::kProcessor || (c.gpu_learner == GpuLearner::kAuto && !mode.needs_gpu);
   mode.run = learn_from_gpu;
-  mode.gpu_learner = name_of_gpu_learner;
 }
 
 // The learner takes whole rounds, whether it waits for them or works one round behind.
@@ -208,7 +203,7 @@ void describe_all_reduce(const RunConfiguration& c, ModeDescriptor& mode) {
   mode.default_shards = c.workers;
   const bool in_rank_order = c.all_reduce == AllReduce::kDirect || suits_processes;
   if (!in_rank_order) mode.defining_options = {"all_reduce"};
-  if (c.codec.kind != CodecKind::kNone) mode.defining_options = {"codec"};
+  if (c.codec.compresses()) mode.defining_options = {"codec"};
   mode.exact = mode.defining_options.empty() && !c.cut_stragglers;
   if (c.collect == CollectMode::kThreads) {
     // Threads that sum their gradients are one learner with a thread and a shard for each worker.
@@ -217,38 +212,18 @@ void describe_all_reduce(const RunConfiguration& c, ModeDescriptor& mode) {
     mode.run = learn_from_threads;
   } else {
     take({"codec"}, mode);
-    mode.run = learn_split_in_processes;
-    mode.run_as_rank = learn_split_as_rank;
+    mode.run = all_reduce_in_processes;
+    mode.run_as_rank = all_reduce_as_rank;
   }
 }
 
-// Replicas: every worker learns by itself, and they synchronise through a server or by gossip.
+// Replicas: every worker learns by itself, and they synchronise their parameters.
 
 void check_learner_in_each_worker(const RunConfiguration& c) {
   require_equal_parts(c);
   require(c.shards == 1 && c.learner_threads == 1,
           fmt::format("--agreement {} has a learner in each worker: omit --shards and --learner-threads",
                       name_of(c.agreement)));
-}
-
-void describe_replicas(const RunConfiguration& c, ModeDescriptor& mode) {
-  refuse_if(c.pipelined(), mode.one_worker ? kPipelineNeedsWorkers : kPipelineNeedsCentralLearner, mode);
-  refuse_if(mode.one_worker, kNeedsSeveralWorkers, mode);
-  refuse_if(mode.central_inference, kLearnersRunPolicy, mode);
-  refuse_algorithm(c, &Capabilities::why_not_averaged, "--agreement none or all-reduce", mode);
-  take({"agree_every"}, mode);
-  mode.check_division = check_learner_in_each_worker;
-  mode.local_parameters = true;
-  mode.replicas = mode.batches_per_round = c.workers;
-  if (mode.asynchronous) {
-    mode.optimisers_lost = c.workers;
-    mode.run = learn_freely;
-    mode.run_as_rank = learn_freely_as_rank;
-  } else {
-    mode.defining_options = {"workers", "agree_every"};
-    mode.run = synchronise_replicas;
-    mode.run_as_rank = synchronise_replicas_as_rank;
-  }
 }
 
 void check_server_shards(const RunConfiguration& c) {
@@ -258,11 +233,36 @@ void check_server_shards(const RunConfiguration& c) {
                   c.server_shards, c.workers));
 }
 
-void describe_server(const RunConfiguration& c, ModeDescriptor& mode) {
+void describe_replicas(const RunConfiguration& c, ModeDescriptor& mode) {
+  refuse_if(c.pipelined(), mode.one_worker ? kPipelineNeedsWorkers : kPipelineNeedsCentralLearner, mode);
+  refuse_if(mode.one_worker, kNeedsSeveralWorkers, mode);
+  refuse_if(mode.central_inference, kLearnersRunPolicy, mode);
+  refuse_algorithm(c, &Capabilities::why_not_averaged, "--agreement none or all-reduce", mode);
+  take({"agree_every"}, mode);
+  mode.check_division = check_learner_in_each_worker;
+  const SyncMethod& method = *sync_method_of(c.agreement);
+  std::ranges::copy(method.defining_options, std::back_inserter(mode.options));
+  mode.evaluates_average = method.evaluates_average;
+  mode.local_parameters = true;
+  mode.replicas = mode.batches_per_round = c.workers;
+  if (mode.asynchronous) {
+    mode.optimisers_lost = c.workers;
+    mode.run = learn_asynchronously;
+    mode.run_as_rank = learn_asynchronously_as_rank;
+  } else {
+    mode.defining_options = {"workers", "agree_every"};
+    std::ranges::copy(method.defining_options, std::back_inserter(mode.defining_options));
+    mode.run = synchronise_replicas;
+    mode.run_as_rank = synchronise_replicas_as_rank;
+  }
+}
+
+// Every method of the table runs synchronously. An asynchronous one needs a worker loop and a row of its own.
+void describe_synchronous_replicas(const RunConfiguration& c, ModeDescriptor& mode) {
   describe_replicas(c, mode);
-  if (!mode.asynchronous || mode.uses_mpi) take({"server_shards"}, mode);
-  mode.check_options = check_server_shards;
-  mode.make_agreement = make_server_agreement;
+  refuse_if(mode.asynchronous, "this synchronisation method is synchronous; use --schedule sync", mode);
+  std::ranges::copy(sync_method_of(c.agreement)->other_options, std::back_inserter(mode.options));
+  if (mode.takes("server_shards")) mode.check_options = check_server_shards;
 }
 
 void check_server_of_gradients(const RunConfiguration& c) {
@@ -274,7 +274,8 @@ void check_server_of_gradients(const RunConfiguration& c) {
 }
 
 void describe_asynchronous_server(const RunConfiguration& c, ModeDescriptor& mode) {
-  describe_server(c, mode);
+  describe_replicas(c, mode);
+  if (mode.uses_mpi) take({"server_shards"}, mode);
   take({"server_takes"}, mode);
   mode.check_options = check_server_of_gradients;
   if (mode.uses_mpi) mode.serving_ranks = c.server_shards;
@@ -290,19 +291,15 @@ void describe_asynchronous_server(const RunConfiguration& c, ModeDescriptor& mod
   }
 }
 
-void describe_gossip(const RunConfiguration& c, ModeDescriptor& mode) {
+void describe_asynchronous_gossip(const RunConfiguration& c, ModeDescriptor& mode) {
   describe_replicas(c, mode);
-  refuse_if(mode.asynchronous && mode.uses_mpi && c.in_rotation(),
+  refuse_if(mode.uses_mpi && c.in_rotation(),
             "under MPI, --order round-robin needs a learner or a server that receives from one rank after the other, "
             "and gossip has neither; use threads or processes, or --order arrival",
             mode);
   if (mode.uses_mpi) std::erase(mode.options, "order");
-  take({"graph"}, mode);
-  mode.evaluates_average = true;
   // Beside each asynchronous worker, a thread answers its neighbours.
-  mode.concurrent_mpi_calls = mode.asynchronous;
-  if (!mode.asynchronous) mode.defining_options.emplace_back("graph");
-  mode.make_agreement = make_gossip_agreement;
+  mode.concurrent_mpi_calls = true;
 }
 
 // Hogwild: every worker applies its gradients to shared parameters, without locks.
@@ -321,7 +318,7 @@ void describe_hogwild(const RunConfiguration& c, ModeDescriptor& mode) {
   take({"averages"}, mode);
   mode.check_division = check_gradient_of_each_worker;
   mode.defining_options.emplace_back("averages");
-  mode.run = learn_freely;
+  mode.run = learn_asynchronously;
 }
 
 struct ModeRow {
@@ -337,16 +334,32 @@ constexpr ModeRow kModeRows[] = {
     {"pipelined", {.schedule = Schedule::kPipelined}, describe_pipelined},
     {"async", {.schedule = kAsync}, describe_asynchronous},
     {"all-reduce", {.agreement = Agreement::kAllReduce}, describe_all_reduce},
-    {"server", {.agreement = Agreement::kServer}, describe_server},
     {"server, async", {.agreement = Agreement::kServer, .schedule = kAsync}, describe_asynchronous_server},
-    {"gossip", {.agreement = Agreement::kGossip}, describe_gossip},
-    {"gossip, async", {.agreement = Agreement::kGossip, .schedule = kAsync}, describe_gossip},
+    {"gossip, async", {.agreement = Agreement::kGossip, .schedule = kAsync}, describe_asynchronous_gossip},
     {"hogwild, async", {.agreement = Agreement::kHogwild, .schedule = kAsync}, describe_hogwild}};
+
+// The rows above, and for each synchronisation method a synchronous one before its others.
+std::vector<ModeRow> all_rows() {
+  std::vector<ModeRow> rows(std::begin(kModeRows), std::end(kModeRows));
+  const std::vector<std::string_view> names = agreement_names();
+  for (std::size_t value = 0; value < names.size(); ++value) {
+    const auto agreement = static_cast<Agreement>(value);
+    if (sync_method_of(agreement) == nullptr) continue;
+    const auto place = std::ranges::find(rows, agreement, [](const ModeRow& row) { return row.choices.agreement; });
+    rows.insert(place, {names[value], {.agreement = agreement}, describe_synchronous_replicas});
+  }
+  return rows;
+}
+
+const std::vector<ModeRow>& mode_rows() {
+  static const std::vector<ModeRow> rows = all_rows();
+  return rows;
+}
 
 // A combination without a row of its own gets the first row of its --agreement, which then refuses it.
 const ModeRow& row_of(const RunConfiguration& c) {
   const ModeRow* found = nullptr;
-  for (const ModeRow& row : kModeRows) {
+  for (const ModeRow& row : mode_rows()) {
     if (row.choices.agreement != c.agreement) continue;
     const bool inference_fits =
         row.choices.inference == c.inference || row.choices.inference == InferencePlace::kWorkers;
@@ -377,7 +390,7 @@ ModeDescriptor mode_of(const RunConfiguration& c) {
 
 std::vector<ParallelMode> listed_modes() {
   std::vector<ParallelMode> modes;
-  for (const ModeRow& row : kModeRows) modes.push_back(row.choices);
+  for (const ModeRow& row : mode_rows()) modes.push_back(row.choices);
   return modes;
 }
 

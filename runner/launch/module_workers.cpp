@@ -144,7 +144,7 @@ void ModuleWorkers::await_actors() const {
 
 LearnerMain ModuleWorkers::after_start_up(LearnerMain learner_main) const {
   if (module_ == nullptr) return learner_main;
-  return [this, learner_main = std::move(learner_main)](RoundRunner& rounds) {
+  return [this, learner_main = std::move(learner_main)](Trainer& rounds) {
     start_interpreters();
     const ModeDescriptor mode = mode_of(configuration_);
     if (!mode.uses_mpi && !mode.central_inference) await_actors();

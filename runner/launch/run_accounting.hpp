@@ -8,10 +8,10 @@
 
 namespace prl {
 
-// Every rank of the run calls this before run_cell().
+// Every rank of the run calls this before with_trainer().
 void begin_accounting(const RunConfiguration& configuration);
 
-// Worker 0 calls this after run_cell(). Returns nothing if the window is empty or a thread's account is missing.
+// Worker 0 calls this after with_trainer(). Returns nothing if the window is empty or a thread's account is missing.
 std::optional<Accounting> finish_accounting(const RunConfiguration& configuration, const TimedWindow& window);
 
 }  // namespace prl

@@ -50,7 +50,7 @@ std::optional<ReplayCounts> since(const std::optional<ReplayCounts>& before, std
 
 }  // namespace
 
-RunStatistics::RunStatistics(const RunConfiguration& configuration, RoundRunner& rounds, TrainingResult& result,
+RunStatistics::RunStatistics(const RunConfiguration& configuration, Trainer& rounds, TrainingResult& result,
                              long first_round)
     : configuration_(configuration),
       rounds_(rounds),

@@ -8,7 +8,7 @@ namespace prl {
 class RunStatistics {
  public:
   // The configuration, the rounds and the result must outlive this object.
-  RunStatistics(const RunConfiguration& configuration, RoundRunner& rounds, TrainingResult& result, long first_round);
+  RunStatistics(const RunConfiguration& configuration, Trainer& rounds, TrainingResult& result, long first_round);
 
   // `round` counts from 0, warm-up rounds included. A counted round adds a point to the curve.
   void before_round(long round);
@@ -18,7 +18,7 @@ class RunStatistics {
 
  private:
   const RunConfiguration& configuration_;
-  RoundRunner& rounds_;
+  Trainer& rounds_;
   TrainingResult& result_;
   long first_round_;
   CommunicationLedger communication_before_;

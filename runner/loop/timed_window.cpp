@@ -28,7 +28,7 @@ void TimedWindow::skip_warm_up_round(const RoundOutcome& outcome) {
   set_timed_span({begin, begin});
 }
 
-void TimedWindow::add_round(const RoundOutcome& outcome, const RoundRunner& runner) {
+void TimedWindow::add_round(const RoundOutcome& outcome, const Trainer& runner) {
   // A resumed pipeline has no round before its first, so its span is not shifted.
   const double not_yet_timed = after_warm_up ? outcome.seconds_of_next_round : 0.0;
   set_timed_span({timed_span().begin, account_seconds() - not_yet_timed});

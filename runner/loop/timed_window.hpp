@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "runner/loop/loss_split.hpp"
-#include "runner/loop/round_runner.hpp"
+#include "runner/loop/trainer.hpp"
 
 namespace prl {
 
@@ -24,7 +24,7 @@ struct TimedWindow {
   static TimedWindow open();
   // Call one of these right after each whole round. They move the span's ends.
   void skip_warm_up_round(const RoundOutcome& outcome);
-  void add_round(const RoundOutcome& outcome, const RoundRunner& runner);
+  void add_round(const RoundOutcome& outcome, const Trainer& runner);
 };
 
 }  // namespace prl

@@ -29,11 +29,11 @@ double unix_seconds() {
 }
 
 // Workers wait for as many rounds as the run has: they learn that it ends before.
-void dismiss_workers(RoundRunner& rounds) {
+void dismiss_workers(Trainer& trainer) {
   const std::atomic<bool> stop{true};
   RoundOutcome outcome;
   try {
-    rounds.run_round(stop, outcome);
+    trainer.run_round(stop, outcome);
   } catch (const WorkerDied&) {
     // The run is complete without it.
   }
@@ -52,25 +52,24 @@ bool all_finite(std::span<const float> parameters) {
 }
 
 TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& layout,
-                              const EnvironmentEntry& environment, RoundRunner& rounds, const std::atomic<bool>& stop,
+                              const EnvironmentEntry& environment, Trainer& trainer, const std::atomic<bool>& stop,
                               const RoundListener& listener, const EvaluationListener& evaluated, RunStart start) {
   TrainingResult result = std::move(start.so_far);
-  RunStatistics statistics(c, rounds, result, start.rounds_done);
+  RunStatistics statistics(c, trainer, result, start.rounds_done);
   long rounds_done = start.rounds_done;
   // No later round can mend a parameter that is infinite or no number.
-  const auto keep_if_finite = [&](long round) {
-    const std::span<const float> parameters = rounds.parameters();
+  const auto keep_if_finite = [&](std::span<const float> parameters, long round) {
     if (!all_finite(parameters)) result.diverged_round = round;
     if (result.diverged_round == 0) result.parameters.assign(parameters.begin(), parameters.end());
     return result.diverged_round == 0;
   };
   // Checking and copying a large table would take far longer than a round that writes a few of its cells.
   const auto keep_round_if_finite = [&](long round) {
-    const std::vector<std::size_t>* const written = parameters_written_by(rounds);
-    if (written == nullptr || result.diverged_round > 0) return keep_if_finite(round);
-    const std::span<const float> parameters = rounds.parameters();
+    const std::vector<std::size_t>* const written = parameters_written_by(trainer);
+    const std::span<const float> parameters = trainer.local_parameters();
+    if (written == nullptr || result.diverged_round > 0) return keep_if_finite(parameters, round);
     const auto is_finite = [parameters](std::size_t index) { return std::isfinite(parameters[index]); };
-    if (!std::ranges::all_of(*written, is_finite)) return keep_if_finite(round);
+    if (!std::ranges::all_of(*written, is_finite)) return keep_if_finite(parameters, round);
     for (const std::size_t index : *written) result.parameters[index] = parameters[index];
     return true;
   };
@@ -78,7 +77,7 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
   const auto evaluate = [&](EvaluationPurpose purpose) {
     const UntimedScope evaluating(TimePart::kEvaluation);
     const double begin = monotonic_seconds();
-    const std::span<const float> parameters = rounds.parameters();
+    const std::span<const float> parameters = trainer.gather_policy();
     const LoopThreadsScope lending(&evaluation_threads);
     std::optional<Evaluation> evaluation = evaluate_run(c, layout, environment, parameters, purpose, stop);
     result.environment_failed = !evaluation && !stop.load();
@@ -93,11 +92,11 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
     const bool is_last_of_budget = c.evaluation.every_rounds > 0 && c.has_spent_budget(result.environment_steps);
     if (!c.evaluates_after(round) && !is_last_of_budget) return;
     if (result.curve.empty() || result.curve.back().evaluation) return;
-    rounds.pause();
+    trainer.pause();
     result.curve.back().evaluation = evaluate(EvaluationPurpose::kCurve);
   };
   try {
-    keep_if_finite(rounds_done + 1);
+    keep_if_finite(trainer.local_parameters(), rounds_done + 1);
     evaluate_if_due(rounds_done - 1);  // the run may have been stopped during it
     bool workers_wait = rounds_done < c.warmup_rounds + c.rounds;
     // The evaluations so far say nothing of parameters that were taken from another run.
@@ -106,14 +105,14 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
       if (c.has_spent_budget(result.environment_steps)) break;
       const long round = rounds_done;
       if (turn_begins_at(round, c.warmup_rounds)) {
-        if (round > start.rounds_done) rounds.pause();
+        if (round > start.rounds_done) trainer.pause();
         await_turn(Rounds::kRemain);
       }
       statistics.before_round(round);
-      rounds.charge_step_cost(c.pays_step_cost(round));
+      trainer.charge_step_cost(c.pays_step_cost(round));
       // Begun after a stop as well: it ends at once, and workers that were in it already learn of the stop.
       RoundOutcome outcome;
-      const bool whole = rounds.run_round(stop, outcome);
+      const bool whole = trainer.run_round(stop, outcome);
       workers_wait = whole && round + 1 < c.warmup_rounds + c.rounds;
       result.environment_failed = !whole && !stop.load();
       if (!whole || !keep_round_if_finite(round + 1)) break;
@@ -126,22 +125,22 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
     }
     const auto cut_short = [&] { return stop.load() || result.environment_failed || result.diverged_round > 0; };
     if (!cut_short()) {
-      rounds.pause();  // of a run that is cut short the workers would go on
+      trainer.pause();  // of a run that is cut short the workers would go on
       await_turn(Rounds::kFinished);
       if (c.evaluation.final_episodes > 0) result.final_evaluation = evaluate(EvaluationPurpose::kFinal);
       if (c.evaluation.of_agents && c.evaluation.final_episodes == 0 && result.episodes > 0) {
         const UntimedScope evaluating(TimePart::kEvaluation);
         const double begin = monotonic_seconds();
-        result.agent_evaluation = evaluate_agents(c, layout, environment, rounds.parameters(), stop);
+        result.agent_evaluation = evaluate_agents(c, layout, environment, trainer.gather_policy(), stop);
         result.evaluate_seconds += monotonic_seconds() - begin;
       }
     }
     // Asynchronous learners have gone on since the last round, and an environment may have failed on their actions.
-    if (result.diverged_round == 0) keep_if_finite(rounds_done + 1);
+    if (result.diverged_round == 0) keep_if_finite(trainer.gather_policy(), rounds_done + 1);
     result.interrupted = cut_short();
     result.learner_lost = result.diverged_round > 0;
     statistics.refresh();
-    if (workers_wait) dismiss_workers(rounds);
+    if (workers_wait) dismiss_workers(trainer);
   } catch (const std::exception& error) {
     result.failure = std::current_exception();
     result.interrupted = true;
@@ -179,15 +178,6 @@ std::string why_failed(const RunConfiguration& c, const EnvironmentEntry& enviro
   // A spawned actor does not tell its learner which of the two has failed.
   const bool either = module != nullptr && c.spawn.actors;
   return failed(either ? c.environment + " or " + c.module.name : c.environment, "a worker has named the cause above");
-}
-
-TrainingResult run_training(const RunConfiguration& c, const NetworkLayout& layout, const EnvironmentEntry& environment,
-                            RoundRunner& rounds, const std::atomic<bool>& stop, const RoundListener& listener,
-                            RunStart start) {
-  TrainingResult result = run_to_any_end(c, layout, environment, rounds, stop, listener, {}, std::move(start));
-  if (result.failure) std::rethrow_exception(result.failure);
-  if (result.diverged_round > 0) throw std::runtime_error(why_failed(c, environment, result));
-  return result;
 }
 
 }  // namespace prl

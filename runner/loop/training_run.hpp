@@ -13,8 +13,8 @@
 #include "envs/registry.hpp"
 #include "runner/config/run_configuration.hpp"
 #include "runner/loop/diagnostics_log.hpp"
-#include "runner/loop/round_runner.hpp"
 #include "runner/loop/timed_window.hpp"
+#include "runner/loop/trainer.hpp"
 
 namespace prl {
 
@@ -113,17 +113,12 @@ using EvaluationListener = std::function<void(const Evaluation& evaluation, std:
 
 // Runs all rounds, or as many as finish before `stop` is set or the run fails. The result says how it ended.
 TrainingResult run_to_any_end(const RunConfiguration& configuration, const NetworkLayout& layout,
-                              const EnvironmentEntry& environment, RoundRunner& rounds, const std::atomic<bool>& stop,
+                              const EnvironmentEntry& environment, Trainer& trainer, const std::atomic<bool>& stop,
                               const RoundListener& listener, const EvaluationListener& evaluated, RunStart start);
 
 // In one line, why the run failed; empty if it did not.
 std::string why_failed(const RunConfiguration& configuration, const EnvironmentEntry& environment,
                        const TrainingResult& result);
-
-// As run_to_any_end(), but throws what a round has thrown, and std::runtime_error once parameters are no longer finite.
-TrainingResult run_training(const RunConfiguration& configuration, const NetworkLayout& layout,
-                            const EnvironmentEntry& environment, RoundRunner& rounds, const std::atomic<bool>& stop,
-                            const RoundListener& listener, RunStart start = {});
 
 bool all_finite(std::span<const float> parameters);
 

@@ -7,7 +7,7 @@
 #include <span>
 #include <type_traits>
 
-#include "parallel/agree/parameter_agreement.hpp"
+#include "parallel/agree/parameter_sync.hpp"
 #include "parallel/tabular/merge_lags.hpp"
 #include "runner/tabular/local_agents.hpp"
 
@@ -25,7 +25,7 @@ class MeetingWorker {
   // After a meeting with `others` the worker bootstraps from `received`: its own table, or where they leave theirs.
   // What is in `count` is added to, and `unmet` updates have been done since the last meeting: both are those of a
   // worker that died, where this one takes its place. All must outlive it.
-  MeetingWorker(const TabularParts& parts, const Source& source, TableSpans tables, ParameterAgreement<double>& others,
+  MeetingWorker(const TabularParts& parts, const Source& source, TableSpans tables, ParameterSync<double>& others,
                 std::span<const double> received, MeetingCount& count, std::uint64_t unmet = 0)
       : tables_(tables),
         learner_(local_learner(parts, source, tables)),
@@ -55,7 +55,7 @@ class MeetingWorker {
 
   TableSpans tables_;
   std::conditional_t<kHasAgents<Source>, LocalAgents, LocalLearner<Source>> learner_;
-  ParameterAgreement<double>& others_;
+  ParameterSync<double>& others_;
   std::span<const double> received_;
   std::uint64_t local_updates_;
   MeetingCount& count_;

@@ -25,7 +25,7 @@ namespace {
 
 std::string name_of_worker(int worker) { return fmt::format("worker {}", worker); }
 
-void add_agreement_state(int worker, ParameterAgreement<double>& agreement, RunState& state) {
+void add_agreement_state(int worker, ParameterSync<double>& agreement, RunState& state) {
   state.set_owner(name_of_worker(worker));
   agreement.add_state(state);
 }
@@ -53,7 +53,7 @@ ServerPlan plan_of_rounds(const TabularParts& parts) {
 
 // All workers call it after the same meeting; worker 0 writes.
 void keep_local_tables(const TabularParts& parts, Transport& transport, LocalTables& tables,
-                       ParameterAgreement<double>& agreement, const RunState& agents,
+                       ParameterSync<double>& agreement, const RunState& agents,
                        void (*save)(const TabularParts&, const RunState&)) {
   RunState state;
   add_tables(transport.rank(), tables, state);
@@ -84,7 +84,7 @@ void learn_in_rounds(const TabularParts& parts, const Source& source, Transport*
   add_tables(member.worker(), tables, state);
   restore_state(c, state);
   tables.theta = tables.own;
-  const std::unique_ptr<ParameterAgreement<double>> agreement = make_agreement(std::span<const double>(tables.theta));
+  const std::unique_ptr<ParameterSync<double>> agreement = make_agreement(std::span<const double>(tables.theta));
   RunState agreement_state;
   add_agreement_state(member.worker(), *agreement, agreement_state);
   restore_state(c, agreement_state);
@@ -150,8 +150,8 @@ void meet_in_shared_memory(const TabularParts& parts, const Source& source) {
   });
 }
 
-std::unique_ptr<ParameterAgreement<double>> agreement_by_messages(const TabularConfiguration& c, Transport& transport,
-                                                                  std::span<const double> theta) {
+std::unique_ptr<ParameterSync<double>> agreement_by_messages(const TabularConfiguration& c, Transport& transport,
+                                                             std::span<const double> theta) {
   if (c.gossips()) return make_gossip<double>(transport, c.graph, c.setting.seed, theta.size());
   return std::make_unique<ServerAverage<double>>(transport, theta);
 }

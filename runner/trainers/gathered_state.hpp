@@ -6,12 +6,16 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
+#include <span>
 #include <vector>
 
 #include "core/run_state.hpp"
-#include "runner/trainers/joined_rounds.hpp"
 
 namespace prl {
+
+// Adds up values over all workers, in place; all of them call it.
+using SumOverWorkers = std::function<void(std::span<double>)>;
 
 class GatheredState {
  public:

@@ -10,14 +10,13 @@
 #include "parallel/schedule/pair_worker.hpp"
 #include "parallel/schedule/pushing_worker.hpp"
 #include "parallel/schedule/server_worker.hpp"
-#include "runner/trainers/asynchronous_learner.hpp"
+#include "runner/trainers/async_learner.hpp"
 
 namespace prl {
 
 // The constructor of each kind of peers gives the local learner that method's loop.
 struct MpiPeers {
   virtual ~MpiPeers() = default;
-  virtual ParameterAgreement<float>& link() = 0;
   // Copies the servers' parameters. Gossip has none and leaves `to` as it is.
   virtual void load(std::span<float> /*to*/) {}
   // Writes the average of resting workers that hold learning of their own. Gossip returns their disagreement.
@@ -32,7 +31,6 @@ struct MpiPeers {
 struct ServerRanks : MpiPeers {
   ServerRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks)
       : servers(session, ranks, c.refresh_after_merge), shards(static_cast<std::uint64_t>(c.server_shards)) {}
-  ParameterAgreement<float>& link() override { return servers; }
   void load(std::span<float> to) override { servers.look(to); }
   void leave() override { servers.leave(); }
   CommunicationCount calls(std::uint64_t count) const {
@@ -46,7 +44,7 @@ struct ServerRanks : MpiPeers {
 // Servers that take gradients (Gorila): a push and a pull are a call each.
 struct GradientServerRanks final : ServerRanks {
   GradientServerRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks,
-                      AsynchronousLearner& local)
+                      AsyncLearner& local)
       : ServerRanks(c, session, ranks) {
     local.make_worker<PushingWorker>(c, servers, c.solved_return);
   }
@@ -56,7 +54,7 @@ struct GradientServerRanks final : ServerRanks {
 // Servers that take parameters: the answer to a push is the pull.
 struct MergingServerRanks final : ServerRanks {
   MergingServerRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks,
-                     AsynchronousLearner& local)
+                     AsyncLearner& local)
       : ServerRanks(c, session, ranks), learner(local), locals(session, evaluated_workers(c), c.agree_every) {
     local.make_worker<ServerWorker>(c, servers, c.agree_every, c.solved_return);
   }
@@ -71,7 +69,7 @@ struct MergingServerRanks final : ServerRanks {
     servers.leave();
   }
 
-  AsynchronousLearner& learner;
+  AsyncLearner& learner;
   MpiLocalParameters locals;
 };
 
@@ -87,15 +85,14 @@ inline std::unique_ptr<MpiStatisticsServer> serve_statistics(const RunConfigurat
 // Gossip (AD-PSGD) has no server to hand out segments and to pool statistics, so the thread that answers for rank 0's
 // copy does both.
 struct GossipRanks final : MpiPeers {
-  GossipRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks,
-              AsynchronousLearner& local)
-      : desk(session.rank() == ranks.desk() ? std::make_unique<MpiSegmentDesk>(session, ranks) : nullptr),
+  GossipRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks, AsyncLearner& local)
+      : desk(session.rank() == ranks.desk() ? std::make_unique<MpiSegmentDesk>(session, ranks, arrival_gate())
+                                            : nullptr),
         pool(serve_statistics(c, session, ranks, local.own())),
         pairs(session, c.graph, local.own(), c.seed,
-              [this] { return (desk && desk->poll()) || (pool && pool->poll()); }) {
+              [this] { return (desk && desk->poll()) || (pool && pool->poll(arrival_gate())); }) {
     local.make_worker<PairWorker>(c, pairs, c.agree_every, c.solved_return);
   }
-  ParameterAgreement<float>& link() override { return pairs; }
   double average(std::span<float> to, UnmeasuredRange unmeasured) override {
     return pairs.average_copies(to, unmeasured).disagreement;
   }

@@ -9,17 +9,17 @@
 #include "parallel/schedule/hogwild_worker.hpp"
 #include "parallel/schedule/pair_worker.hpp"
 #include "parallel/schedule/server_worker.hpp"
-#include "runner/trainers/asynchronous_learner.hpp"
+#include "runner/trainers/async_learner.hpp"
 
 namespace prl {
 
 // A worker's end of a server or of gossip, which must outlive the worker. Hogwild needs none.
-using ModelLink = std::unique_ptr<ParameterAgreement<float>>;
+using ModelLink = std::unique_ptr<ParameterSync<float>>;
 
 struct SharedModel {
   virtual ~SharedModel() = default;
   // Gives `local` this method's loop. A learner that `stands_in` replaces one that died after the run began.
-  virtual ModelLink join(const RunConfiguration& c, AsynchronousLearner& local, bool stands_in, Waiter waiter) = 0;
+  virtual ModelLink join(const RunConfiguration& c, AsyncLearner& local, bool stands_in, Waiter waiter) = 0;
   virtual void store(std::span<const float> from) = 0;
   // Copies the central parameters. Gossip has none and leaves `to` as it is.
   virtual void load(std::span<float> /*to*/, const Waiter& /*waiter*/) {}
@@ -41,14 +41,16 @@ struct SharedModel {
 
 // Hogwild: every worker steps the shared parameters by its gradients, without a lock.
 struct HogwildModel : SharedModel {
-  HogwildModel(const RunConfiguration& c, std::size_t count) : parameters(c.workers, count, c.averages, c.order) {
+  HogwildModel(const RunConfiguration& c, std::size_t count, const ExchangeGate& gate)
+      : parameters(c.workers, count, c.averages) {
+    parameters.follow(gate);
     HogwildState resumed = parameters.snapshot();
     RunState state;
     resumed.add_state(state);
     restore_state(c, state);
     parameters.restore(resumed);
   }
-  ModelLink join(const RunConfiguration& c, AsynchronousLearner& local, bool /*stands_in*/, Waiter waiter) override {
+  ModelLink join(const RunConfiguration& c, AsyncLearner& local, bool /*stands_in*/, Waiter waiter) override {
     RunState state;
     local.learner().add_state(state);
     restore_state(c, state);
@@ -86,7 +88,7 @@ struct GradientServerModel final : HogwildModel {
 struct MergingServerModel final : SharedModel {
   MergingServerModel(const RunConfiguration& c, std::size_t count, int pieces, SharedRegion& region)
       : server(region, count, pieces, c.workers), merging{c.merge_rate_or_mean(), c.refresh_after_merge} {}
-  ModelLink join(const RunConfiguration& c, AsynchronousLearner& local, bool /*stands_in*/, Waiter waiter) override {
+  ModelLink join(const RunConfiguration& c, AsyncLearner& local, bool /*stands_in*/, Waiter waiter) override {
     auto link = std::make_unique<MergingMember<float>>(server, merging, std::move(waiter), local.index());
     local.make_worker<ServerWorker>(c, *link, c.agree_every, c.solved_return);
     return link;
@@ -112,7 +114,7 @@ struct MergingServerModel final : SharedModel {
 struct GossipModel final : SharedModel {
   GossipModel(const RunConfiguration& c, std::size_t count, int pieces, SharedRegion& region)
       : copies(region, c.workers, count, pieces) {}
-  ModelLink join(const RunConfiguration& c, AsynchronousLearner& local, bool stands_in, Waiter waiter) override {
+  ModelLink join(const RunConfiguration& c, AsyncLearner& local, bool stands_in, Waiter waiter) override {
     auto link = std::make_unique<PairAveraging<float>>(copies, c.graph, local.index(), local.own(), c.seed, waiter);
     // A replacement has learned nothing yet, so publishing takes its copy as the others have left it.
     if (stands_in) link->publish(local.parameters());

@@ -8,9 +8,9 @@
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/strict_reporter.hpp"
 #include "runner/io/machine.hpp"
-#include "runner/launch/cell_assembly.hpp"
 #include "runner/launch/mpi_launch.hpp"
 #include "runner/launch/run_accounting.hpp"
+#include "runner/launch/with_trainer.hpp"
 
 namespace prl {
 namespace {
@@ -25,7 +25,7 @@ double moving_seconds(const CommunicationLedger& ledger) {
   return seconds;
 }
 
-RoundOutcome run_round(RoundRunner& rounds) {
+RoundOutcome run_round(Trainer& rounds) {
   static const std::atomic<bool> stop{false};
   RoundOutcome outcome;
   if (!rounds.run_round(stop, outcome)) throw std::runtime_error("a training round was given up");
@@ -33,7 +33,7 @@ RoundOutcome run_round(RoundRunner& rounds) {
 }
 
 // The first trials of --workers auto would be a large part of a short repetition, but not of a training.
-void await_first_trials(RoundRunner& rounds, TimedWindow& window) {
+void await_first_trials(Trainer& rounds, TimedWindow& window) {
   constexpr int kLeastRounds = 8;
   constexpr double kLeastSeconds = 0.3;
   const double begin = monotonic_seconds();
@@ -49,7 +49,7 @@ long rounds_of_an_iteration(const RunConfiguration& configuration, long iteratio
 }
 
 // Warms up, gives each element of measurements.seconds the time of a round, and finishes the run.
-TimedWindow run_rounds(const RunConfiguration& configuration, RoundRunner& rounds, RoundMeasurements& measurements) {
+TimedWindow run_rounds(const RunConfiguration& configuration, Trainer& rounds, RoundMeasurements& measurements) {
   TimedWindow window = TimedWindow::open();
   rounds.charge_step_cost(false);
   for (int round = 0; round < configuration.warmup_rounds; ++round) window.skip_warm_up_round(run_round(rounds));
@@ -73,10 +73,11 @@ TimedWindow run_rounds(const RunConfiguration& configuration, RoundRunner& round
 void check_against_serial(RunConfiguration configuration, const NetworkLayout& layout, std::span<const float> result) {
   set_mode({}, 1, configuration);
   configuration.step_cost = {};
-  run_cell(configuration, layout, environment_of(configuration), [&](RoundRunner& rounds) {
-    if (std::ranges::equal(rounds.parameters(), result)) throw std::runtime_error("the rounds have learned nothing");
+  with_trainer(configuration, layout, environment_of(configuration), [&](Trainer& rounds) {
+    if (std::ranges::equal(rounds.gather_policy(), result)) throw std::runtime_error("the rounds have learned nothing");
     for (long round = 0; round < configuration.warmup_rounds + configuration.rounds; ++round) run_round(rounds);
-    if (!std::ranges::equal(rounds.parameters(), result)) throw std::runtime_error("it differs from the serial result");
+    if (!std::ranges::equal(rounds.gather_policy(), result))
+      throw std::runtime_error("it differs from the serial result");
   });
 }
 
@@ -165,9 +166,10 @@ bool time_rounds(benchmark::State& state, RunConfiguration configuration, RoundC
     TimedWindow window;
     begin_accounting(configuration);
     std::vector<float> result;  // stays empty on ranks that serve
-    run_cell(configuration, layout, environment_of(configuration), [&](RoundRunner& rounds) {
+    with_trainer(configuration, layout, environment_of(configuration), [&](Trainer& rounds) {
       window = run_rounds(configuration, rounds, measurements);
-      if (check == RoundCheck::kAgainstSerial) result.assign(rounds.parameters().begin(), rounds.parameters().end());
+      if (check == RoundCheck::kAgainstSerial)
+        result.assign(rounds.gather_policy().begin(), rounds.gather_policy().end());
     });
     if (const auto accounting = finish_accounting(configuration, window)) measurements.shares = accounting->shares;
     if (!result.empty()) check_against_serial(configuration, layout, result);

@@ -11,12 +11,12 @@
 #pragma once
 
 #include "parallel/agree/gossip/gossip_exchange.hpp"
-#include "parallel/agree/parameter_agreement.hpp"
+#include "parallel/agree/parameter_sync.hpp"
 
 namespace prl {
 
 template <typename Scalar>
-class GossipMixing final : public ParameterAgreement<Scalar> {
+class GossipMixing final : public ParameterSync<Scalar> {
  public:
   // All members give the same topology and seed. `transport` must outlive it. Throws std::invalid_argument for a random
   // peer, with which the mean would not stay: that needs PushSum.

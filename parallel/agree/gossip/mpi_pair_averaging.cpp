@@ -7,7 +7,7 @@
 #include "core/accounting/time_account.hpp"
 #include "parallel/agree/gossip/member_average.hpp"
 #include "parallel/transport/core_share.hpp"
-#include "parallel/transport/mpi/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_channel.hpp"
 
 namespace prl {
 namespace {
@@ -119,47 +119,27 @@ template <typename Scalar>
 void MpiPairAveraging<Scalar>::leave() {
   MPI_Request all_left = MPI_REQUEST_NULL;
   check_mpi(MPI_Ibarrier(session_.communicator(), &all_left), "leave the other members");
-  wait_until([&all_left] {
-    int finished = 0;
-    check_mpi(MPI_Test(&all_left, &finished, MPI_STATUS_IGNORE), "leave the other members");
-    return finished != 0;
-  });
+  wait_until([&all_left] { return is_finished(all_left); });
 }
 
 template <typename Scalar>
 void MpiPairAveraging<Scalar>::call(int member, PairRequest request) const {
-  check_mpi(MPI_Send(&request, static_cast<int>(sizeof(request)), MPI_BYTE, member, kCallTag, session_.communicator()),
-            "call a member");
-  session_.ring(member);
+  MpiChannel<PairRequest>(session_, kCallTag).post(member, request);
 }
 
 template <typename Scalar>
 template <typename Value>
 void MpiPairAveraging<Scalar>::send(int member, int tag, std::span<const Value> values) const {
-  MPI_Request request = MPI_REQUEST_NULL;
-  check_mpi(MPI_Isend(values.data(), static_cast<int>(values.size_bytes()), MPI_BYTE, member, tag,
-                      session_.communicator(), &request),
-            "send a copy");
+  MPI_Request request = MpiChannel<Value>(session_, tag).start_send(member, values);
   session_.ring(member);
-  wait_until([&request] {
-    int finished = 0;
-    check_mpi(MPI_Test(&request, &finished, MPI_STATUS_IGNORE), "send a copy");
-    return finished != 0;
-  });
+  wait_until([&request] { return is_finished(request); });
 }
 
 template <typename Scalar>
 template <typename Value>
 void MpiPairAveraging<Scalar>::receive(int member, int tag, std::span<Value> values) const {
-  MPI_Request request = MPI_REQUEST_NULL;
-  check_mpi(MPI_Irecv(values.data(), static_cast<int>(values.size_bytes()), MPI_BYTE, member, tag,
-                      session_.communicator(), &request),
-            "receive a copy");
-  wait_until([&request] {
-    int finished = 0;
-    check_mpi(MPI_Test(&request, &finished, MPI_STATUS_IGNORE), "receive a copy");
-    return finished != 0;
-  });
+  MPI_Request request = MpiChannel<Value>(session_, tag).start_receive(member, values);
+  wait_until([&request] { return is_finished(request); });
   session_.ring(member);  // which may wait to be rid of it
 }
 
@@ -190,16 +170,12 @@ void MpiPairAveraging<Scalar>::answer_calls() {
 
 template <typename Scalar>
 bool MpiPairAveraging<Scalar>::answer_call() {
-  int arrived = 0;
-  MPI_Status status;
-  check_mpi(MPI_Iprobe(MPI_ANY_SOURCE, kCallTag, session_.communicator(), &arrived, &status), "look for a call");
-  if (arrived == 0) return false;
+  const MpiChannel<PairRequest> calls(session_, kCallTag);
+  const std::optional<int> sender = calls.probe();
+  if (!sender) return false;
   const PartScope transfer(TimePart::kTransfer);
-  const int caller = status.MPI_SOURCE;
-  PairRequest request = PairRequest::kLook;
-  check_mpi(MPI_Recv(&request, static_cast<int>(sizeof(request)), MPI_BYTE, caller, kCallTag, session_.communicator(),
-                     MPI_STATUS_IGNORE),
-            "receive a call");
+  const int caller = *sender;
+  const PairRequest request = calls.take(caller);
   if (request == PairRequest::kAverage) receive(caller, kToThreadTag, callers_.span());
   const std::scoped_lock lock(mutex_);
   if (request == PairRequest::kAverage) average_into<Scalar>(copy_.span(), callers_.span());

@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "parallel/agree/gossip/gossip_graph.hpp"
-#include "parallel/agree/parameter_agreement.hpp"
+#include "parallel/agree/parameter_sync.hpp"
 
 namespace prl {
 
 template <typename Scalar>
-class PairMember : public ParameterAgreement<Scalar> {
+class PairMember : public ParameterSync<Scalar> {
  public:
   // Neighbours are drawn from `seed`, the member and the meeting; in which order members meet, their speeds decide.
   // Throws std::invalid_argument for a graph that is not symmetric.

@@ -14,12 +14,12 @@
 
 #include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/gossip/gossip_exchange.hpp"
-#include "parallel/agree/parameter_agreement.hpp"
+#include "parallel/agree/parameter_sync.hpp"
 
 namespace prl {
 
 template <typename Scalar>
-class PushSum final : public ParameterAgreement<Scalar> {
+class PushSum final : public ParameterSync<Scalar> {
  public:
   // All members give the same topology and seed. `transport` must outlive it.
   PushSum(Transport& transport, GossipTopology topology, std::uint64_t seed, std::size_t parameter_count);

@@ -4,7 +4,7 @@
 
 #include <span>
 
-#include "parallel/agree/parameter_agreement.hpp"
+#include "parallel/agree/parameter_sync.hpp"
 
 namespace prl {
 

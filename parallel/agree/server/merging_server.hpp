@@ -27,7 +27,7 @@
 #include <utility>
 #include <vector>
 
-#include "parallel/agree/parameter_agreement.hpp"
+#include "parallel/agree/parameter_sync.hpp"
 #include "parallel/transport/shared_lock.hpp"
 #include "parallel/transport/shared_region.hpp"
 
@@ -148,7 +148,7 @@ void ServedParameters<Scalar>::recover(int member, double rate, const Waiter& wa
 }
 
 template <typename Scalar>
-class MergingMember final : public ParameterAgreement<Scalar> {
+class MergingMember final : public ParameterSync<Scalar> {
  public:
   // Receives what the server holds. `server` must outlive it. A member that is kept meets with its parameters there.
   MergingMember(ServedParameters<Scalar>& server, MergeSetting setting, Waiter waiter,

@@ -1,24 +1,13 @@
 #include "parallel/agree/server/mpi_cell_server.hpp"
 
-#include "parallel/transport/mpi/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_channel.hpp"
 
 namespace prl {
 
 void MpiCellServer::take_push(int worker, const ServerCall& /*call*/) {
-  MPI_Request request = MPI_REQUEST_NULL;
-  check_mpi(MPI_Irecv(changes_.data(), static_cast<int>(changes_.size() * sizeof(CellChange)), MPI_BYTE, worker,
-                      kServerPieceTag, session().communicator(), &request),
-            "receive changes");
-  MPI_Status status;
-  session().waiting().until([&] {
-    int finished = 0;
-    check_mpi(MPI_Test(&request, &finished, &status), "receive changes");
-    return finished != 0;
-  });
-  int bytes = 0;
-  check_mpi(MPI_Get_count(&status, MPI_BYTE, &bytes), "count changes");
+  const std::size_t count = MpiChannel<CellChange>(session(), kServerPieceTag).receive(worker, changes_);
   await_arrivals();
-  make_changes_(std::span(changes_).first(static_cast<std::size_t>(bytes) / sizeof(CellChange)));
+  make_changes_(std::span(changes_).first(count));
   answer_change(worker);
   send_parameters(worker);
 }
@@ -38,9 +27,7 @@ Meeting MpiCellMember::push(std::span<const CellChange> changes, std::span<doubl
       if (range.begin <= change.cell && change.cell < range.end) own.push_back(change);
     }
     call_server(server, {ServerRequest::kPush});
-    check_mpi(MPI_Isend(own.data(), static_cast<int>(own.size() * sizeof(CellChange)), MPI_BYTE, rank_of(server),
-                        kServerPieceTag, session().communicator(), &sends_[server]),
-              "send changes");
+    sends_[server] = MpiChannel<CellChange>(session(), kServerPieceTag).start_send(rank_of(server), own);
     session().ring(rank_of(server));
   }
   const long lag = await_answers(table);

@@ -9,10 +9,9 @@ void MpiGradientServer::take_push(int worker, const ServerCall& call) {
   receive_values(worker, gradient);
   await_arrivals();
   switch_to(TimePart::kOptimiser);
-  if (rotation() != nullptr) {
+  if (const std::optional<std::uint64_t> round = gate().round_of(worker)) {
     // The step size follows the segment's number, as it does for workers in shared memory.
-    const auto round = static_cast<long>(rotation()->round_of(worker));
-    stepped_.pass_to_round(segments_before_ + round * workers_ + worker);
+    stepped_.pass_to_round(segments_before_ + static_cast<long>(*round) * workers_ + worker);
   }
   stepped_.apply_gradient(range(), gradient, call.gradient_square_sum);
   stepped_.finish_update();

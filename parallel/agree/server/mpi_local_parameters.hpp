@@ -7,7 +7,7 @@
 
 #include "parallel/agree/server/mpi_server_messages.hpp"
 #include "parallel/agree/server/unmerged_learning.hpp"
-#include "parallel/transport/mpi/mpi_blocking.hpp"
+#include "parallel/transport/mpi/mpi_channel.hpp"
 
 namespace prl {
 
@@ -26,8 +26,8 @@ class MpiLocalParameters {
       std::vector<float>& copy = copies[static_cast<std::size_t>(rank)];
       copy.resize(own.size());
       call(rank, Request::kSend);
-      receive_values(session_, rank, kLocalParametersTag, std::span(&rollouts, 1));
-      receive_values(session_, rank, kLocalParametersTag, std::span(copy));
+      channel<std::uint64_t>().receive(rank, {&rollouts, 1});
+      channel<float>().receive(rank, copy);
       workers.push_back({copy.data(), rollouts});
     }
     prl::include_unmerged(workers, period_, served);
@@ -35,13 +35,13 @@ class MpiLocalParameters {
 
   // The other ranks call this, which answers rank 0 if it has asked.
   void answer(std::span<const float> own, std::uint64_t rollouts) {
-    if (dismissed_ || !look_for_message(session_, 0, kLocalParametersTag).arrived) return;
+    if (dismissed_ || !channel<Request>().probe(0)) return;
     Request request = Request::kLeave;
-    receive_values(session_, 0, kLocalParametersTag, std::span(&request, 1));
+    channel<Request>().receive(0, {&request, 1});
     dismissed_ = request == Request::kLeave;
     if (dismissed_) return;
-    send_values<std::uint64_t>(session_, 0, kLocalParametersTag, std::span(&rollouts, 1));
-    send_values(session_, 0, kLocalParametersTag, own);
+    channel<std::uint64_t>().send(0, {&rollouts, 1});
+    channel<float>().send(0, own);
   }
 
   // Rank 0 may still ask after the last segment of an interrupted run, so the others stay until it leaves.
@@ -59,9 +59,12 @@ class MpiLocalParameters {
  private:
   enum class Request : std::uint8_t { kSend, kLeave };
 
-  void call(int rank, Request request) const {
-    send_values<Request>(session_, rank, kLocalParametersTag, std::span(&request, 1));
+  template <typename Value>
+  MpiChannel<Value> channel() const {
+    return {session_, kLocalParametersTag};
   }
+
+  void call(int rank, Request request) const { channel<Request>().send(rank, {&request, 1}); }
 
   const MpiSession& session_;
   int workers_;

@@ -4,7 +4,7 @@
 #include <stdexcept>
 
 #include "core/accounting/time_account.hpp"
-#include "parallel/transport/mpi/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_channel.hpp"
 
 namespace prl {
 
@@ -22,22 +22,17 @@ MpiParameterServer<Scalar>::MpiParameterServer(const MpiSession& session, const 
 
 template <typename Scalar>
 bool MpiParameterServer<Scalar>::poll() {
-  int arrived = 0;
-  MPI_Status status;
-  const int source = rotation_ != nullptr ? rotation_->whose_turn() : MPI_ANY_SOURCE;
-  check_mpi(MPI_Iprobe(source, kServerCallTag, session_.communicator(), &arrived, &status), "look for a call");
-  if (arrived == 0) return false;
+  const MpiChannel<ServerCall> calls(session_, kServerCallTag);
+  const std::optional<int> caller = calls.probe(gate_->whose_turn().value_or(MPI_ANY_SOURCE));
+  if (!caller) return false;
   take_role(ThreadRole::kProgress);
   const PartScope transfer(TimePart::kTransfer);
-  const int worker = status.MPI_SOURCE;
-  ServerCall call;
-  check_mpi(MPI_Recv(&call, static_cast<int>(sizeof(call)), MPI_BYTE, worker, kServerCallTag, session_.communicator(),
-                     MPI_STATUS_IGNORE),
-            "receive a call");
+  const int worker = *caller;
+  const ServerCall call = calls.take(worker);
   switch (call.request) {
     case ServerRequest::kMerge:
       take_merge(worker);
-      if (rotation_ != nullptr) rotation_->pass_turn(worker);
+      gate_->pass_turn(worker, true);
       break;
     case ServerRequest::kPush:
       take_push(worker, call);
@@ -46,7 +41,7 @@ bool MpiParameterServer<Scalar>::poll() {
     case ServerRequest::kPull:
       answer(worker, 0);
       send_parameters(worker);
-      if (rotation_ != nullptr) rotation_->pass_turn(worker, pushed_last_of_segment_);
+      gate_->pass_turn(worker, pushed_last_of_segment_);
       break;
     case ServerRequest::kLook: {
       const std::int64_t learned_from = version(worker);
@@ -64,11 +59,7 @@ bool MpiParameterServer<Scalar>::poll() {
 
 template <typename Scalar>
 void MpiParameterServer<Scalar>::answer(int worker, std::int64_t changes) const {
-  const ServerAnswer answer{changes};
-  check_mpi(
-      MPI_Send(&answer, static_cast<int>(sizeof(answer)), MPI_BYTE, worker, kServerAnswerTag, session_.communicator()),
-      "answer a worker");
-  session_.ring(worker);
+  MpiChannel<ServerAnswer>(session_, kServerAnswerTag).post(worker, {changes});
 }
 
 template <typename Scalar>
@@ -122,24 +113,15 @@ void MpiParameterServer<Scalar>::receive_values(int worker, std::span<Scalar> to
 
 template <typename Scalar>
 void MpiParameterServer<Scalar>::receive_piece(int worker, std::span<Scalar> to) const {
-  MPI_Request request = MPI_REQUEST_NULL;
-  check_mpi(MPI_Irecv(to.data(), static_cast<int>(to.size_bytes()), MPI_BYTE, worker, kServerPieceTag,
-                      session_.communicator(), &request),
-            "receive from a worker");
-  session_.waiting().until([&] {
-    int finished = 0;
-    check_mpi(MPI_Test(&request, &finished, MPI_STATUS_IGNORE), "receive from a worker");
-    return finished != 0;
-  });
+  MPI_Request request = MpiChannel<Scalar>(session_, kServerPieceTag).start_receive(worker, to);
+  await_request(session_, request);
 }
 
 template <typename Scalar>
 void MpiParameterServer<Scalar>::send_piece(int worker, std::size_t piece) {
   const ParameterRange range = piece_of(range_, piece);
   const std::span<const Scalar> theta = parameters_.subspan(range.begin, range.size());
-  check_mpi(MPI_Isend(theta.data(), static_cast<int>(theta.size_bytes()), MPI_BYTE, worker, kServerPieceTag,
-                      session_.communicator(), &sends_[piece]),
-            "send parameters");
+  sends_[piece] = MpiChannel<Scalar>(session_, kServerPieceTag).start_send(worker, theta);
   session_.ring(worker);
 }
 
@@ -150,11 +132,7 @@ void MpiParameterServer<Scalar>::await_arrivals() {
 
 template <typename Scalar>
 void MpiParameterServer<Scalar>::await_arrival(std::size_t piece) {
-  session_.waiting().until([&] {
-    int finished = 0;
-    check_mpi(MPI_Test(&sends_[piece], &finished, MPI_STATUS_IGNORE), "send parameters");
-    return finished != 0;
-  });
+  await_request(session_, sends_[piece]);
 }
 
 template class MpiParameterServer<float>;

@@ -1,5 +1,5 @@
 // An asynchronous parameter server as a rank of its own, or, with several, as one of those that hold a range each. It
-// takes one call at a time, whoever's came first or whoever has the turn in a rotation:
+// takes one call at a time, in the order of its gate:
 //
 //   merge   theta <- theta + eta (theta_i - theta), theta_i what the worker sent; theta is sent back
 //   pull    theta is sent
@@ -21,8 +21,8 @@
 
 #include "core/numerics/aligned_buffer.hpp"
 #include "parallel/agree/server/mpi_server_messages.hpp"
+#include "parallel/transport/exchange_gate.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
-#include "parallel/transport/rotation.hpp"
 
 namespace prl {
 
@@ -40,9 +40,9 @@ class MpiParameterServer {
 
   // Takes one call if one has come. Returns whether it did.
   bool poll();
-  // From now on only the worker whose turn it is gets served, or any worker again if `rotation` is null. A turn is a
+  // From now on workers are served in the order of `gate`, and no longer as they arrive. A turn is a
   // merge, or a push with the pull that follows it.
-  void follow(Rotation* rotation) { rotation_ = rotation; }
+  void follow(ExchangeGate& gate) { gate_ = &gate; }
   // Whether all workers have left; what was sent to them has arrived then.
   bool all_left() const { return left_ == ranks_.workers; }
 
@@ -51,7 +51,7 @@ class MpiParameterServer {
   virtual void take_push(int worker, const ServerCall& call);
 
   const MpiSession& session() const { return session_; }
-  const Rotation* rotation() const { return rotation_; }
+  const ExchangeGate& gate() const { return *gate_; }
   const ParameterRange& range() const { return range_; }
   // Its range of `to`, [parameter_count], from a worker that has sent all of it.
   void receive_values(int worker, std::span<Scalar> to) const;
@@ -81,7 +81,7 @@ class MpiParameterServer {
   std::int64_t changes_ = 0;        // merges or pushes so far
   std::vector<std::int64_t> versions_;
   int left_ = 0;
-  Rotation* rotation_ = nullptr;
+  ExchangeGate* gate_ = &arrival_gate();
   bool pushed_last_of_segment_ = false;
 };
 

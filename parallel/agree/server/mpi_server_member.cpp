@@ -3,16 +3,10 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "parallel/transport/mpi/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_channel.hpp"
 
 namespace prl {
 namespace {
-
-bool finished(MPI_Request& request) {
-  int finished = 0;
-  check_mpi(MPI_Test(&request, &finished, MPI_STATUS_IGNORE), "exchange with a server");
-  return finished != 0;
-}
 
 bool all_finished(std::vector<MPI_Request>& requests) {
   int finished = 0;
@@ -65,12 +59,7 @@ long MpiServerMember<Scalar>::look(std::span<Scalar> to) {
 template <typename Scalar>
 void MpiServerMember<Scalar>::leave() {
   const ServerCall call{ServerRequest::kLeave};
-  for (const Part& part : parts_) {
-    check_mpi(
-        MPI_Send(&call, static_cast<int>(sizeof(call)), MPI_BYTE, part.rank, kServerCallTag, session_.communicator()),
-        "leave a server");
-    session_.ring(part.rank);
-  }
+  for (const Part& part : parts_) MpiChannel<ServerCall>(session_, kServerCallTag).send(part.rank, {&call, 1});
 }
 
 template <typename Scalar>
@@ -81,20 +70,14 @@ long MpiServerMember<Scalar>::exchange(const ServerCall& call, std::span<const S
 
 template <typename Scalar>
 void MpiServerMember<Scalar>::call_server(std::size_t server, const ServerCall& call, std::span<const Scalar> out) {
-  const MPI_Comm communicator = session_.communicator();
   Part& part = parts_[server];
   part.receiving = 0;
-  check_mpi(MPI_Irecv(&part.answer, static_cast<int>(sizeof(part.answer)), MPI_BYTE, part.rank, kServerAnswerTag,
-                      communicator, &part.answered),
-            "call a server");
-  check_mpi(MPI_Send(&call, static_cast<int>(sizeof(call)), MPI_BYTE, part.rank, kServerCallTag, communicator),
-            "call a server");
+  part.answered = MpiChannel<ServerAnswer>(session_, kServerAnswerTag).start_receive(part.rank, {&part.answer, 1});
+  MpiChannel<ServerCall>(session_, kServerCallTag).post_without_waking(part.rank, call);
   for (std::size_t piece = 0; !out.empty() && piece < part.sends.size(); ++piece) {
     const ParameterRange range = piece_of(part.range, piece);
     const std::span<const Scalar> values = out.subspan(range.begin, range.size());
-    check_mpi(MPI_Isend(values.data(), static_cast<int>(values.size_bytes()), MPI_BYTE, part.rank, kServerPieceTag,
-                        communicator, &part.sends[piece]),
-              "send to a server");
+    part.sends[piece] = MpiChannel<Scalar>(session_, kServerPieceTag).start_send(part.rank, values);
   }
   session_.ring(part.rank);
 }
@@ -114,16 +97,14 @@ long MpiServerMember<Scalar>::await_answers(std::span<Scalar> to) {
 // What is received may take the place of what is sent, so a piece's receive is posted once it has left.
 template <typename Scalar>
 bool MpiServerMember<Scalar>::advance(Part& part, std::span<Scalar> to) {
-  while (!to.empty() && part.receiving < part.receives.size() && finished(part.sends[part.receiving])) {
+  while (!to.empty() && part.receiving < part.receives.size() && is_finished(part.sends[part.receiving])) {
     const ParameterRange range = piece_of(part.range, part.receiving);
     const std::span<Scalar> values = to.subspan(range.begin, range.size());
-    check_mpi(MPI_Irecv(values.data(), static_cast<int>(values.size_bytes()), MPI_BYTE, part.rank, kServerPieceTag,
-                        session_.communicator(), &part.receives[part.receiving]),
-              "receive from a server");
+    part.receives[part.receiving] = MpiChannel<Scalar>(session_, kServerPieceTag).start_receive(part.rank, values);
     ++part.receiving;
   }
   const bool all_posted = to.empty() || part.receiving == part.receives.size();
-  return finished(part.answered) && all_finished(part.sends) && all_finished(part.receives) && all_posted;
+  return is_finished(part.answered) && all_finished(part.sends) && all_finished(part.receives) && all_posted;
 }
 
 template <typename Scalar>

@@ -9,14 +9,14 @@
 #include <vector>
 
 #include "core/numerics/aligned_buffer.hpp"
-#include "parallel/agree/parameter_agreement.hpp"
+#include "parallel/agree/parameter_sync.hpp"
 #include "parallel/agree/server/mpi_server_messages.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
 
 namespace prl {
 
 template <typename Scalar>
-class MpiServerMember : public ParameterAgreement<Scalar> {
+class MpiServerMember : public ParameterSync<Scalar> {
  public:
   // With `refresh` parameters become the servers' after a merge; else these are received beside them. `session` must
   // outlive it.

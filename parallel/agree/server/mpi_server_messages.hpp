@@ -40,7 +40,7 @@ enum MpiServerTag : int {
   kSegmentReportTag = 306,
   kStatisticsCallTag = 307,
   kStatisticsAnswerTag = 308,
-  kRotationEndTag = 309,
+  kTurnsEndTag = 309,
   kLocalParametersTag = 310
 };
 

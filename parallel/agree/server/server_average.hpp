@@ -23,13 +23,13 @@
 
 #include "core/learner.hpp"
 #include "core/numerics/aligned_buffer.hpp"
-#include "parallel/agree/parameter_agreement.hpp"
+#include "parallel/agree/parameter_sync.hpp"
 #include "parallel/transport/transport.hpp"
 
 namespace prl {
 
 template <typename Scalar>
-class ServerAverage final : public ParameterAgreement<Scalar> {
+class ServerAverage final : public ParameterSync<Scalar> {
  public:
   // `initial` are the parameters that all members start from. `transport` must outlive it. Throws std::invalid_argument
   // unless there are 1 to transport.size() shards.

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "parallel/agree/mean_of_members.hpp"
-#include "parallel/agree/parameter_agreement.hpp"
+#include "parallel/agree/parameter_sync.hpp"
 #include "parallel/transport/shared_barrier.hpp"
 #include "parallel/transport/shared_region.hpp"
 
@@ -57,7 +57,7 @@ class AverageBoard {
 };
 
 template <typename Scalar>
-class SharedAverage final : public ParameterAgreement<Scalar> {
+class SharedAverage final : public ParameterSync<Scalar> {
  public:
   // `board` must outlive it.
   SharedAverage(AverageBoard<Scalar>& board, int member, Waiter waiter)

@@ -25,10 +25,13 @@ enum MpiTag : int {
 
 // Throws std::invalid_argument unless messages fit MPI's counts.
 inline void check_mpi_messages(const CollectionPlan& plan) {
-  if (plan.segment_bytes() <= INT_MAX && plan.parameter_bytes() <= INT_MAX) return;
+  // Balancing by speed may give one rank nearly all environments.
+  const int most_environments = plan.by_speed ? plan.environments : (plan.environments - 1) / plan.workers + 1;
+  const std::size_t part_bytes = static_cast<std::size_t>(most_environments) * plan.layout.block_bytes();
+  if (part_bytes <= INT_MAX && plan.parameter_bytes() <= INT_MAX) return;
   const bool weights = plan.parameter_bytes() > INT_MAX;
-  const std::size_t megabytes = (weights ? plan.parameter_bytes() : plan.segment_bytes()) >> 20U;
-  throw std::invalid_argument(std::string(weights ? "the parameters" : "the trajectories of a round") + " take " +
+  const std::size_t megabytes = (weights ? plan.parameter_bytes() : part_bytes) >> 20U;
+  throw std::invalid_argument(std::string(weights ? "the parameters" : "one rank's trajectories") + " take " +
                               std::to_string(megabytes) +
                               " MiB and exceed 2 GiB, the limit of an MPI message: give a smaller " +
                               (weights ? "--hidden" : "--steps-per-round"));

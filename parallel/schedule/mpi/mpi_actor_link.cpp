@@ -68,8 +68,7 @@ bool MpiActorLink::send_permit(bool charged) {
   note_.version = held.number;
   note_.charged = charged;
   note_.restarted = std::exchange(anew_, false);
-  permit_.flag = static_cast<std::uint16_t>((charged ? kPermitCharged : 0) | (newer ? kPermitWeightsFollow : 0));
-  permit_.collecting_seconds = static_cast<double>(queues_.begin_rollout(actor_));
+  permit_ = {.charged = charged, .weights_follow = newer, .round = queues_.begin_rollout(actor_)};
   const std::span<std::byte> into = buffers_ == LinkBuffers::kOwn ? segment_.span() : slot.first(segment_bytes_);
   // Before the permit leaves, so that whatever comes back finds its place.
   requests_[kAnswer] = start_receive(peer_, kHeaderTag, std::span(&answer_, 1));
@@ -98,7 +97,7 @@ void MpiActorLink::send_weights(const ParameterVersions::Held& held) {
 
 bool MpiActorLink::send_end() {
   if (!waits() || !free_to_send()) return false;
-  permit_ = {RoundCommand::kEnd, 0, 0.0F, 0.0};
+  permit_ = {.command = RoundCommand::kEnd};
   requests_[kPermit] = post_send(peer_, kHeaderTag, one(permit_));
   state_ = State::kEnded;
   return true;

@@ -15,9 +15,15 @@
 
 namespace prl {
 
-// Bits of a permit's flag.
-inline constexpr std::uint16_t kPermitCharged = 1;
-inline constexpr std::uint16_t kPermitWeightsFollow = 2;
+// Lets an actor collect one segment, or tells it to leave.
+struct ActorPermit {
+  RoundCommand command = RoundCommand::kCollect;
+  bool charged = false;         // whether the steps pay their cost
+  bool weights_follow = false;  // in a message of their own
+  std::uint32_t unused = 0;     // fills the padding, which would cross uninitialised
+  std::uint64_t round = 0;      // of the run, by which the actor explores
+};
+static_assert(sizeof(ActorPermit) == sizeof(RoundHeader), "permits and answers are counted alike");
 
 enum class LinkBuffers { kInPlace, kOwn };
 
@@ -74,7 +80,7 @@ class MpiActorLink {
   AlignedBuffer<std::byte> segment_;
   State state_ = State::kStarting;
   MPI_Request requests_[kMessages] = {MPI_REQUEST_NULL, MPI_REQUEST_NULL, MPI_REQUEST_NULL, MPI_REQUEST_NULL};
-  RoundHeader permit_;
+  ActorPermit permit_;
   RoundHeader answer_;
   std::optional<std::uint64_t> version_;  // that the actor has
   TrajectoryNote note_;

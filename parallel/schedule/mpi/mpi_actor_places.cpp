@@ -3,8 +3,8 @@
 #include <string>
 #include <utility>
 
-#include "parallel/transport/nursery.hpp"
 #include "parallel/transport/worker_died.hpp"
+#include "parallel/workers/fork_server.hpp"
 
 namespace prl {
 namespace {

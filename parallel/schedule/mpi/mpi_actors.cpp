@@ -225,15 +225,15 @@ void act_at(const ActorPost& post, const CollectionPlan& plan, const ActorFactor
   finish(session, ready);
   bool joined = post.learner.communicator == session.communicator();
   while (true) {
-    RoundHeader permit;
+    ActorPermit permit;
     receive(session, post.learner, kHeaderTag, std::span(&permit, 1));
     if (permit.command == RoundCommand::kEnd) return;
     if (!std::exchange(joined, true)) prctl(PR_SET_NAME, kJoinedName);
     const double arrival_seconds = monotonic_seconds();
     const PartScope transfer(TimePart::kTransfer);
-    if ((permit.flag & kPermitWeightsFollow) != 0) receive(session, post.learner, kWeightsTag, parameters.span());
-    environments->charge_step_cost((permit.flag & kPermitCharged) != 0);
-    environments->pass_to_round(static_cast<std::uint64_t>(permit.collecting_seconds));
+    if (permit.weights_follow) receive(session, post.learner, kWeightsTag, parameters.span());
+    environments->charge_step_cost(permit.charged);
+    environments->pass_to_round(permit.round);
     const double start_seconds = monotonic_seconds();
     const bool complete = environments->collect(parameters.data(), part, stop);
     const RoundHeader answer{RoundCommand::kCollect, static_cast<std::uint16_t>(complete ? 1 : 0),

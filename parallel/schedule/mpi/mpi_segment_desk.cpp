@@ -2,29 +2,21 @@
 
 #include <algorithm>
 
-#include "parallel/transport/mpi/mpi_error.hpp"
-#include "parallel/transport/mpi/mpi_short_send.hpp"
+#include "parallel/transport/mpi/mpi_channel.hpp"
 
 namespace prl {
 
-MpiSegmentDesk::MpiSegmentDesk(const MpiSession& session, const MpiServerRanks& ranks, ExchangeOrder order)
-    : session_(session),
-      works_(static_cast<std::size_t>(ranks.workers), 1),
-      begun_(works_.size(), 0),
-      in_rotation_(order == ExchangeOrder::kRoundRobin) {
+MpiSegmentDesk::MpiSegmentDesk(const MpiSession& session, const MpiServerRanks& ranks, const ExchangeGate& gate)
+    : session_(session), works_(static_cast<std::size_t>(ranks.workers), 1), begun_(works_.size(), 0), gate_(gate) {
   queue_.reserve(works_.size());
 }
 
 bool MpiSegmentDesk::poll() {
-  int arrived = 0;
-  MPI_Status status;
-  check_mpi(MPI_Iprobe(MPI_ANY_SOURCE, kSegmentCallTag, session_.communicator(), &arrived, &status), "look for a call");
-  if (arrived == 0) return false;
-  const int worker = status.MPI_SOURCE;
-  SegmentCall call;
-  check_mpi(MPI_Recv(&call, static_cast<int>(sizeof(call)), MPI_BYTE, worker, kSegmentCallTag, session_.communicator(),
-                     MPI_STATUS_IGNORE),
-            "receive a call");
+  const MpiChannel<SegmentCall> calls(session_, kSegmentCallTag);
+  const std::optional<int> caller = calls.probe();
+  if (!caller) return false;
+  const int worker = *caller;
+  const SegmentCall call = calls.take(worker);
   switch (call.request) {
     case SegmentRequest::kBegin:
       works(worker) = 0;
@@ -50,7 +42,7 @@ bool MpiSegmentDesk::poll() {
 // Returns whether the worker got an answer, which is a refusal once the segments have ended.
 bool MpiSegmentDesk::begin_if_open(int worker) {
   std::uint64_t& begun = begun_[static_cast<std::size_t>(worker)];
-  const std::uint64_t ticket = in_rotation_ ? begun * begun_.size() + static_cast<std::uint64_t>(worker) : tickets_;
+  const std::uint64_t ticket = gate_.next_segment(worker, begun, tickets_);
   if (!ended_ && ticket >= limit_) return false;
   answer(worker, kSegmentAnswerTag, !ended_, ticket);
   if (ended_) return true;
@@ -72,8 +64,7 @@ void MpiSegmentDesk::end_pause() {
 
 void MpiSegmentDesk::answer(int worker, MpiServerTag tag, bool granted, std::uint64_t segment) const {
   const SegmentAnswer answer{granted ? 1 : 0, charged_ ? 1 : 0, segment};
-  send_short(session_, worker, tag, answer);
-  session_.ring(worker);
+  MpiChannel<SegmentAnswer>(session_, tag).post(worker, answer);
 }
 
 }  // namespace prl

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "parallel/agree/server/mpi_server_messages.hpp"
+#include "parallel/transport/exchange_gate.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
-#include "parallel/transport/rotation.hpp"
 
 namespace prl {
 
@@ -35,8 +35,8 @@ struct SegmentAnswer {
 
 class MpiSegmentDesk {
  public:
-  // `session` must outlive it.
-  MpiSegmentDesk(const MpiSession& session, const MpiServerRanks& ranks, ExchangeOrder order = ExchangeOrder::kArrival);
+  // `session` and `gate` must outlive it.
+  MpiSegmentDesk(const MpiSession& session, const MpiServerRanks& ranks, const ExchangeGate& gate);
 
   // Takes one call if one has come. Returns whether it did.
   bool poll();
@@ -54,7 +54,7 @@ class MpiSegmentDesk {
   std::vector<char> works_;  // by worker: whether it is at a segment, or has yet to ask for its first
   std::vector<int> queue_;   // workers that ask for one, the first to ask first
   std::vector<std::uint64_t> begun_;  // segments, by worker
-  bool in_rotation_;
+  const ExchangeGate& gate_;
   std::uint64_t tickets_ = 0;
   std::uint64_t limit_ = 0;
   bool charged_ = true;

@@ -1,6 +1,5 @@
 // Segments as a worker of an MPI job sees them: it asks the desk (mpi_segment_desk.hpp) for one at a time, and sends a
-// report of each that it has learned from to worker 0, which counts rounds by the reports, in the order of their arrival
-// or in the rotation's.
+// report of each that it has learned from to worker 0, which counts rounds by the reports, in the gate's order.
 //
 // What is counted of a segment: a call, an answer and a report of control.
 #pragma once
@@ -9,7 +8,7 @@
 #include <functional>
 
 #include "parallel/agree/server/mpi_server_messages.hpp"
-#include "parallel/schedule/free_worker.hpp"
+#include "parallel/schedule/async_worker.hpp"
 #include "parallel/schedule/mpi/mpi_segment_desk.hpp"
 #include "parallel/schedule/segment_tickets.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
@@ -21,8 +20,8 @@ class MpiSegments {
   static constexpr std::size_t kBytesOfSegment = sizeof(SegmentCall) + sizeof(SegmentAnswer) + sizeof(SegmentReport);
   static constexpr int kMessagesOfSegment = 3;
 
-  // `session` must outlive it.
-  MpiSegments(const MpiSession& session, const MpiServerRanks& ranks, ExchangeOrder order = ExchangeOrder::kArrival);
+  // `session` and `gate` must outlive it.
+  MpiSegments(const MpiSession& session, const MpiServerRanks& ranks, const ExchangeGate& gate);
 
   // Asks for a segment, unless one is asked for, and returns whether it may be begun. If not, it may later, or never.
   bool begin();
@@ -34,9 +33,9 @@ class MpiSegments {
   bool charged() const { return answer_.charged != 0; }
   std::uint64_t segment() const { return answer_.segment; }
   void finish(const SegmentReport& report) const;
-  // Tells the servers that this worker takes no further turn, so that they serve whoever calls. In a rotation, every
+  // Tells the servers that this worker takes no further turn, so that they serve whoever calls. Every
   // worker must call it before it leaves. Further calls do nothing.
-  void end_rotation();
+  void end_turns();
 
   // Worker 0: the segments below `limit` may be begun, by all together; their steps pay their cost or do not.
   void open_until(std::uint64_t limit, bool charge) const;
@@ -69,8 +68,8 @@ class MpiSegments {
   const MpiSession& session_;
   MpiServerRanks ranks_;
   int desk_;  // its rank
-  bool in_rotation_;
-  bool ended_rotation_ = false;
+  const ExchangeGate& gate_;
+  bool ended_turns_ = false;
   bool asked_ = false;
   bool answered_ = false;
   SegmentAnswer answer_;
@@ -80,7 +79,7 @@ class MpiSegments {
 // Segment after segment, until they end. `stop` gives a segment up before any update. `while_resting` is called while
 // the worker waits for its next segment.
 void serve_segments(
-    MpiSegments& segments, FreeWorker& worker, Actor& actor, const std::atomic<bool>& stop,
+    MpiSegments& segments, AsyncWorker& worker, Actor& actor, const std::atomic<bool>& stop,
     const std::function<void()>& while_resting = [] {});
 
 }  // namespace prl

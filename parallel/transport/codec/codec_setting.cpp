@@ -16,11 +16,48 @@
 namespace prl {
 namespace {
 
-constexpr std::array<std::string_view, 7> kNames = {"none", "fp16", "bf16", "int8", "top-k", "random-k", "power-sgd"};
+// The number that follows a codec's name and a colon.
+enum class CodecNumber { kNone, kFraction, kRank };
 
-std::string_view name_of(CodecKind kind) { return kNames[static_cast<std::size_t>(kind)]; }
+struct CodecInputs {
+  std::size_t count = 0;  // values of a vector
+  std::size_t kept = 0;   // values that a codec with a fraction sends
+  std::uint64_t seed = 0;
+  int member = 0;
+};
 
-bool keeps_a_fraction(CodecKind kind) { return kind == CodecKind::kTopK || kind == CodecKind::kRandomK; }
+using CodecPointer = std::unique_ptr<Codec>;
+
+struct CodecRow {
+  std::string_view name;
+  CodecNumber number = CodecNumber::kNone;
+  bool error_feedback = false;  // the sender adds what was lost to its next vector (error_feedback.hpp)
+  CodecPointer (*make)(const CodecInputs&) = nullptr;
+};
+
+// The table of codecs. The option, its help, `prl list` and the benchmarks follow from it.
+constexpr CodecRow kCodecs[] = {
+    {.name = "none"},
+    {.name = "fp16",
+     .make = [](const CodecInputs& in) -> CodecPointer { return std::make_unique<HalfCodec>(in.count); }},
+    {.name = "bf16",
+     .make = [](const CodecInputs& in) -> CodecPointer { return std::make_unique<Bfloat16Codec>(in.count); }},
+    {.name = "int8",
+     .make = [](const CodecInputs& in) -> CodecPointer {
+       return std::make_unique<Int8Codec>(in.count, in.seed, in.member);
+     }},
+    {.name = "top-k",
+     .number = CodecNumber::kFraction,
+     .error_feedback = true,
+     .make = [](const CodecInputs& in) -> CodecPointer { return std::make_unique<TopKCodec>(in.count, in.kept); }},
+    {.name = "random-k",
+     .number = CodecNumber::kFraction,
+     .error_feedback = true,
+     .make = [](const CodecInputs& in) -> CodecPointer {
+       return std::make_unique<RandomKCodec>(in.count, in.kept, in.seed);
+     }},
+    {.name = "power-sgd", .number = CodecNumber::kRank},
+};
 
 template <typename Number>
 bool parse_whole(std::string_view text, Number& number) {
@@ -29,44 +66,76 @@ bool parse_whole(std::string_view text, Number& number) {
 }
 
 [[noreturn]] void refuse(std::string_view text) {
-  throw std::invalid_argument("--codec '" + std::string(text) +
-                              "' is unknown: give none, fp16, bf16, int8, top-k:F or random-k:F with the fraction F of "
-                              "the values that is sent, above 0 and at most 1, or power-sgd:R with a rank R from 1");
+  throw std::invalid_argument("--codec '" + std::string(text) + "' is unknown: give " + codec_usage());
 }
 
-std::unique_ptr<Codec> with_memory(std::size_t count, std::unique_ptr<Codec> codec) {
-  return std::make_unique<ErrorFeedback>(count, std::move(codec));
+const CodecRow& row_of(std::string_view text) {
+  const CodecRow* const row = std::ranges::find(kCodecs, text.substr(0, text.find(':')), &CodecRow::name);
+  if (row == std::end(kCodecs)) refuse(text);
+  return *row;
 }
 
 }  // namespace
 
+bool CodecSetting::sums_factors() const { return row_of(name).number == CodecNumber::kRank; }
+
 CodecSetting parse_codec(std::string_view text) {
+  const CodecRow& row = row_of(text);
+  CodecSetting setting{.name = row.name};
   const std::size_t colon = text.find(':');
-  const auto name = std::find(kNames.begin(), kNames.end(), text.substr(0, colon));
-  if (name == kNames.end()) refuse(text);
-  CodecSetting setting;
-  setting.kind = static_cast<CodecKind>(name - kNames.begin());
-  const bool takes_number = keeps_a_fraction(setting.kind) || setting.kind == CodecKind::kPowerSgd;
+  const bool takes_number = row.number != CodecNumber::kNone;
   if (takes_number != (colon != std::string_view::npos)) refuse(text);
   if (!takes_number) return setting;
   const std::string_view number = text.substr(colon + 1);
   const bool read =
-      keeps_a_fraction(setting.kind) ? parse_whole(number, setting.fraction) : parse_whole(number, setting.rank);
+      row.number == CodecNumber::kFraction ? parse_whole(number, setting.fraction) : parse_whole(number, setting.rank);
   // A fraction that is not a number is above nothing.
   if (!read || !(setting.fraction > 0.0) || setting.fraction > 1.0 || setting.rank < 1) refuse(text);
   return setting;
 }
 
 std::string to_string(const CodecSetting& setting) {
-  std::string text(name_of(setting.kind));
+  std::string text(setting.name);
   std::array<char, 32> number;
   const auto write = [&](auto value) {
     const auto end = std::to_chars(number.data(), number.data() + number.size(), value).ptr;
     return text + ":" + std::string(number.data(), end);
   };
-  if (keeps_a_fraction(setting.kind)) return write(setting.fraction);
-  if (setting.kind == CodecKind::kPowerSgd) return write(setting.rank);
+  const CodecNumber kind = row_of(setting.name).number;
+  if (kind == CodecNumber::kFraction) return write(setting.fraction);
+  if (kind == CodecNumber::kRank) return write(setting.rank);
   return text;
+}
+
+std::vector<std::string> codec_forms() {
+  std::vector<std::string> forms;
+  for (const CodecRow& row : kCodecs) {
+    std::string& form = forms.emplace_back(row.name);
+    if (row.number == CodecNumber::kFraction) form += ":F";
+    if (row.number == CodecNumber::kRank) form += ":R";
+  }
+  return forms;
+}
+
+std::string codec_usage() {
+  std::string usage;
+  for (const std::string& form : codec_forms()) {
+    if (!usage.empty()) usage += ", ";
+    usage += form;
+  }
+  return usage + " (F is the fraction of the values that is sent, above 0 and at most 1; R is a rank from 1)";
+}
+
+std::vector<std::string> codec_examples() {
+  std::vector<std::string> examples;
+  for (const CodecRow& row : kCodecs) {
+    if (row.number == CodecNumber::kRank) {
+      for (const int rank : {1, 4}) examples.push_back(to_string({.name = row.name, .rank = rank}));
+    } else if (row.make != nullptr) {
+      examples.push_back(to_string({.name = row.name, .fraction = 0.01}));
+    }
+  }
+  return examples;
 }
 
 std::size_t kept_values(const CodecSetting& setting, std::size_t count) {
@@ -75,22 +144,12 @@ std::size_t kept_values(const CodecSetting& setting, std::size_t count) {
 }
 
 std::unique_ptr<Codec> make_codec(const CodecSetting& setting, std::size_t count, std::uint64_t seed, int member) {
-  switch (setting.kind) {
-    case CodecKind::kHalf:
-      return std::make_unique<HalfCodec>(count);
-    case CodecKind::kBfloat16:
-      return std::make_unique<Bfloat16Codec>(count);
-    case CodecKind::kInt8:
-      return std::make_unique<Int8Codec>(count, seed, member);
-    case CodecKind::kTopK:
-      return with_memory(count, std::make_unique<TopKCodec>(count, kept_values(setting, count)));
-    case CodecKind::kRandomK:
-      return with_memory(count, std::make_unique<RandomKCodec>(count, kept_values(setting, count), seed));
-    case CodecKind::kNone:
-    case CodecKind::kPowerSgd:
-      break;
-  }
-  throw std::invalid_argument(to_string(setting) + " cannot compress single messages");
+  const CodecRow& row = row_of(setting.name);
+  if (row.make == nullptr) throw std::invalid_argument(to_string(setting) + " cannot compress single messages");
+  const std::size_t kept = row.number == CodecNumber::kFraction ? kept_values(setting, count) : count;
+  std::unique_ptr<Codec> codec = row.make({.count = count, .kept = kept, .seed = seed, .member = member});
+  if (!row.error_feedback) return codec;
+  return std::make_unique<ErrorFeedback>(count, std::move(codec));
 }
 
 }  // namespace prl

@@ -187,14 +187,14 @@ void segments_by_message(const MpiSession& session, MpiCheck& check, int workers
   const bool desk_rank = session.rank() == ranks.rank_of(0);
   if (session.rank() > ranks.rank_of(0)) return check(true, "has no part in it");
   if (desk_rank) {
-    MpiSegmentDesk desk(session, ranks);
+    MpiSegmentDesk desk(session, ranks, arrival_gate());
     int left = 0;
     while (!desk.ended() || left < workers - 1) {
       session.waiting().until([&] { return desk.poll() || has_left(session, left); });
     }
     return check(desk.ended(), "the desk ends");
   }
-  MpiSegments segments(session, ranks);
+  MpiSegments segments(session, ranks, arrival_gate());
   if (session.rank() > 0) {
     long done = 0;
     for (; segments.await_begin(); ++done) segments.finish(report_of(session.rank(), segments.charged() ? 1 : 100));

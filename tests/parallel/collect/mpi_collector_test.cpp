@@ -4,6 +4,7 @@
 
 #include "envs/registry.hpp"
 #include "parallel/collect/mpi/mpi_collector.hpp"
+#include "parallel/collect/mpi/mpi_messages.hpp"
 #include "parallel/collect/mpi/mpi_step_link.hpp"
 #include "parallel/collect/remote_collector.hpp"
 #include "tests/support/moving_environments.hpp"
@@ -204,6 +205,22 @@ void foreign_plans_are_refused(MpiSession& session, MpiCheck& check) {
         "another number of ranks is refused");
 }
 
+void size_limit_applies_to_a_message(MpiCheck& check) {
+  const auto fits = [](const CollectionPlan& plan) {
+    try {
+      check_mpi_messages(plan);
+    } catch (const std::invalid_argument&) {
+      return false;
+    }
+    return true;
+  };
+  CollectionPlan plan = fake_plan(4, 4);
+  plan.environments = static_cast<int>((std::size_t{3} << 30U) / plan.layout.block_bytes());
+  check(fits(plan), "a round of 3 GiB crosses as four messages");
+  plan.by_speed = true;
+  check(!fits(plan), "one rank may get the whole round if environments move");
+}
+
 }  // namespace
 
 int main() {
@@ -219,5 +236,6 @@ int main() {
   stop_reaches_all_ranks(session, check);
   stop_reaches_central_inference(session, check);
   foreign_plans_are_refused(session, check);
+  size_limit_applies_to_a_message(check);
   return check.result();
 }

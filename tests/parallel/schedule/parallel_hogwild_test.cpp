@@ -6,9 +6,9 @@
 #include <thread>
 #include <vector>
 
-#include "parallel/schedule/companions.hpp"
 #include "parallel/schedule/hogwild_worker.hpp"
 #include "parallel/transport/worker_died.hpp"
+#include "parallel/workers/worker_group.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/parallel_fake_learner.hpp"
 #include "tests/support/parallel_fakes.hpp"
@@ -187,7 +187,7 @@ TEST_CASE("tickets open as far as the limit, reports come in order, and a pause 
   constexpr int kWorkers = 3;
   constexpr std::uint64_t kOpen = 8;
   SharedRegion region("a test", SegmentTickets::bytes_for(kWorkers, kOpen));
-  SegmentTickets tickets(region, kWorkers, kOpen);
+  SegmentTickets tickets(region, kWorkers, kOpen, arrival_gate());
   std::atomic<std::uint64_t> begun{0};
   std::atomic<int> working{0};
   std::vector<std::thread> workers;
@@ -234,7 +234,7 @@ TEST_CASE("tickets open as far as the limit, reports come in order, and a pause 
 }
 
 TEST_CASE("workers in threads and processes do every segment once, each from its own environments") {
-  for (const CompanionPlace place : {CompanionPlace::kThreads, CompanionPlace::kProcesses}) {
+  for (const WorkerPlace place : {WorkerPlace::kThreads, WorkerPlace::kProcesses}) {
     constexpr int kWorkers = 3;
     constexpr std::uint64_t kSegments = 600;
     const CollectionPlan plan = fake_plan(kWorkers, 6);
@@ -243,8 +243,8 @@ TEST_CASE("workers in threads and processes do every segment once, each from its
     set_parameters(initial, 1);
     parameters.store(initial);
     SharedRegion region("a test", SegmentTickets::bytes_for(kWorkers, kSegments));
-    SegmentTickets tickets(region, kWorkers, kSegments);
-    Companions others(
+    SegmentTickets tickets(region, kWorkers, kSegments, arrival_gate());
+    WorkerGroup others(
         place, kWorkers, [&](int worker) { FakeWorker(plan, parameters, worker).loop.serve(tickets, kSleeper); },
         [&] { tickets.end(); });
     FakeWorker own(plan, parameters, 0);
@@ -274,7 +274,7 @@ TEST_CASE("a companion that fails is noticed") {
     if (worker == 2) throw std::runtime_error("there is no more of it");
   };
   {
-    Companions threads(CompanionPlace::kThreads, 3, fails, [] {});
+    WorkerGroup threads(WorkerPlace::kThreads, 3, fails, [] {});
     const auto check_for_long = [&] {
       for (int look = 0; look < 60000; ++look) {
         threads.check();
@@ -284,8 +284,8 @@ TEST_CASE("a companion that fails is noticed") {
     CHECK_THROWS_AS(check_for_long(), std::runtime_error);
   }
   std::atomic<bool> never{false};
-  Companions processes(
-      CompanionPlace::kProcesses, 3,
+  WorkerGroup processes(
+      WorkerPlace::kProcesses, 3,
       [&](int worker) {
         if (worker == 2) _exit(3);
         wait_for_stop(never);

@@ -14,7 +14,7 @@ struct ScriptedRun {
   ScriptedRun(int actors, int depth, int max_lag)
       : region("a test", ParameterVersions::bytes_for(actors, 1) + TrajectoryQueues::bytes_for(actors, depth, 1)),
         versions(region, actors, 1),
-        queues(region, actors, depth, 1),
+        queues(region, actors, depth, 1, ExchangeOrder::kArrival),
         gate(max_lag, queues, versions, [this] { move_fast_actors(); }),
         acting(static_cast<std::size_t>(actors)),
         learned(static_cast<std::size_t>(actors)) {

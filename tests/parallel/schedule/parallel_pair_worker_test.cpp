@@ -132,7 +132,7 @@ TEST_CASE("a worker's learner is told how many segments all have begun, before t
   const CollectionPlan plan = fake_plan(2, 2);
   SharedRegion region("a test", GossipBoard<float>::bytes(2, plan.parameter_count) + SegmentTickets::bytes_for(2, 8));
   GossipBoard<float> board(region, 2, plan.parameter_count);
-  SegmentTickets tickets(region, 2, 8);
+  SegmentTickets tickets(region, 2, 8, arrival_gate());
   Worker first(board, plan, 0, 1);
   first.loop.start_after(100);
   tickets.open_until(5);

@@ -10,8 +10,8 @@
 #include "core/numerics/random.hpp"
 #include "parallel/agree/hogwild_parameters.hpp"
 #include "parallel/agree/server/merging_server.hpp"
-#include "parallel/schedule/companions.hpp"
 #include "parallel/schedule/segment_tickets.hpp"
+#include "parallel/workers/worker_group.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/parallel_fakes.hpp"
 
@@ -55,7 +55,7 @@ TEST_CASE("workers that are killed at random moments neither lose a ticket nor a
   constexpr std::uint64_t kOpen = 64;
   constexpr int kKills = 60;
   SharedRegion region("a test", SegmentTickets::bytes_for(kWorkers, kOpen));
-  SegmentTickets tickets(region, kWorkers, kOpen);
+  SegmentTickets tickets(region, kWorkers, kOpen, arrival_gate());
   const auto serve = [&](int worker) {
     SegmentReport report;
     report.worker = worker;
@@ -70,13 +70,13 @@ TEST_CASE("workers that are killed at random moments neither lose a ticket nor a
   std::uint64_t taken = 0;
   int wrong = 0;
   {
-    Nursery nursery(
+    ForkServer fork_server(
         kWorkers, serve, [&] { tickets.end(); },
         [&](int worker) {
           tickets.recover(worker);
           return true;
         });
-    const Waiter waiter{0.0, [&] { nursery.check(); }};
+    const Waiter waiter{0.0, [&] { fork_server.check(); }};
     Rng random(1, RandomPurpose::kShuffle, 0, 0);
     std::vector<long> next(kWorkers, 0);
     std::uint64_t limit = 0;
@@ -87,7 +87,7 @@ TEST_CASE("workers that are killed at random moments neither lose a ticket nor a
       while (tickets.take(report)) {
         if (report.lag != next[static_cast<std::size_t>(report.worker)]++) ++wrong;
       }
-      const pid_t victim = nursery.process(1 + static_cast<int>(random.below(kWorkers - 1)));
+      const pid_t victim = fork_server.process(1 + static_cast<int>(random.below(kWorkers - 1)));
       // A dead worker keeps its process id until its successor has started, and a second kill would end nobody.
       const bool alive = victim != 0 && std::ranges::find(killed, victim) == killed.end();
       if (static_cast<int>(killed.size()) < kKills && alive && tickets.taken() > taken) {
@@ -97,13 +97,13 @@ TEST_CASE("workers that are killed at random moments neither lose a ticket nor a
       if (tickets.taken() < limit) tickets.await_report(waiter);
     }
     // The fork server may not have seen the last deaths yet.
-    while (nursery.counts().replaced < kKills) {
-      nursery.check();
+    while (fork_server.counts().replaced < kKills) {
+      fork_server.check();
       std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
     tickets.pause(waiter);
     at_end = tickets.counts();
-    CHECK(nursery.counts().replaced == kKills);
+    CHECK(fork_server.counts().replaced == kKills);
   }
   CHECK(wrong == 0);
   CHECK(at_end.segments_begun == static_cast<long>(tickets.taken()) + at_end.segments_lost);

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "parallel/schedule/async_actors.hpp"
 #include "parallel/schedule/delayed_parameters.hpp"
-#include "parallel/schedule/free_actors.hpp"
 #include "tests/support/arrival_check.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/parallel_fakes.hpp"
@@ -70,7 +70,7 @@ TEST_CASE("a queue keeps order, loses nothing, and makes its actor wait while it
   constexpr int kDepth = 2;
   constexpr std::uint64_t kItems = 500;
   SharedRegion region("a test", TrajectoryQueues::bytes_for(kActors, kDepth, sizeof(std::uint64_t)));
-  TrajectoryQueues queues(region, kActors, kDepth, sizeof(std::uint64_t));
+  TrajectoryQueues queues(region, kActors, kDepth, sizeof(std::uint64_t), ExchangeOrder::kArrival);
   std::vector<std::atomic<std::uint64_t>> offered(kActors);
   std::vector<std::thread> actors;
   for (int actor = 0; actor < kActors; ++actor) {
@@ -100,10 +100,10 @@ TEST_CASE("a queue keeps order, loses nothing, and makes its actor wait while it
 }
 
 TEST_CASE("free-running actors send the trajectories of the version that they name, and every byte is counted") {
-  for (const CompanionPlace place : {CompanionPlace::kThreads, CompanionPlace::kProcesses}) {
+  for (const WorkerPlace place : {WorkerPlace::kThreads, WorkerPlace::kProcesses}) {
     for (const int workers : {1, 2, 4}) {
       const CollectionPlan plan = fake_plan(workers, 8);
-      FreeActors actors(plan, place, 2, fake_actors(plan.parameter_count));
+      AsyncActors actors(plan, place, 2, fake_actors(plan.parameter_count));
       const std::atomic<bool> stop{false};
       std::vector<int> segments(static_cast<std::size_t>(workers), 0);
       std::vector<std::uint64_t> last(static_cast<std::size_t>(workers), ~0ULL);
@@ -113,7 +113,7 @@ TEST_CASE("free-running actors send the trajectories of the version that they na
       for (int version = 0; version < 40; ++version) {
         set_parameters(parameters, version);
         actors.publish(parameters);
-        FreeActors::Arrival arrival;
+        AsyncActors::Arrival arrival;
         REQUIRE(actors.take(stop, arrival));
         const auto actor = static_cast<std::size_t>(arrival.taken.actor);
         wrong += wrong_blocks(plan, arrival, ++segments[actor]);
@@ -132,12 +132,11 @@ TEST_CASE("free-running actors send the trajectories of the version that they na
 
 TEST_CASE("what an actor's thread throws reaches the learner") {
   const CollectionPlan plan = fake_plan(1, 4);
-  FreeActors actors(plan, CompanionPlace::kThreads, 1,
-                    fake_actors(plan.parameter_count, [](int, int round, const auto&) {
-                      if (round == 3) throw std::runtime_error("the simulator is gone");
-                    }));
+  AsyncActors actors(plan, WorkerPlace::kThreads, 1, fake_actors(plan.parameter_count, [](int, int round, const auto&) {
+                       if (round == 3) throw std::runtime_error("the simulator is gone");
+                     }));
   const std::atomic<bool> stop{false};
-  FreeActors::Arrival arrival;
+  AsyncActors::Arrival arrival;
   actors.publish(std::vector<float>(plan.parameter_count));
   CHECK_THROWS_WITH(
       [&] {
@@ -149,12 +148,11 @@ TEST_CASE("what an actor's thread throws reaches the learner") {
 TEST_CASE("a learner that the other actors keep busy hears of one that fails") {
   constexpr int kMostSegments = 500;
   const CollectionPlan plan = fake_plan(2, 4);
-  FreeActors actors(plan, CompanionPlace::kThreads, 1,
-                    fake_actors(plan.parameter_count, [](int first, int, const auto&) {
-                      if (first > 0) throw std::runtime_error("the simulator is gone");
-                    }));
+  AsyncActors actors(plan, WorkerPlace::kThreads, 1, fake_actors(plan.parameter_count, [](int first, int, const auto&) {
+                       if (first > 0) throw std::runtime_error("the simulator is gone");
+                     }));
   const std::atomic<bool> stop{false};
-  FreeActors::Arrival arrival;
+  AsyncActors::Arrival arrival;
   actors.publish(std::vector<float>(plan.parameter_count));
   CHECK_THROWS_WITH(
       [&] {
@@ -169,15 +167,15 @@ TEST_CASE("a learner that the other actors keep busy hears of one that fails") {
 TEST_CASE("the lag is the number of versions published since the actor began") {
   const CollectionPlan plan = fake_plan(1, 4);
   std::atomic<int> begun{0};
-  FreeActors actors(plan, CompanionPlace::kThreads, 2,
-                    fake_actors(plan.parameter_count, [&](int, int round, const auto&) { begun.store(round); }));
+  AsyncActors actors(plan, WorkerPlace::kThreads, 2,
+                     fake_actors(plan.parameter_count, [&](int, int round, const auto&) { begun.store(round); }));
   const std::vector<float> parameters(plan.parameter_count, 1.0F);
   const std::atomic<bool> stop{false};
   actors.publish(parameters);
   while (begun.load() < 2) std::this_thread::yield();
   actors.publish(parameters);
   actors.publish(parameters);
-  FreeActors::Arrival arrival;
+  AsyncActors::Arrival arrival;
   // Two segments fit the queue and were begun with the first version; the third begins once there is room.
   for (const long lag : {2L, 2L, 0L}) {
     REQUIRE(actors.take(stop, arrival));
@@ -190,15 +188,15 @@ TEST_CASE("no segment begins while the learner pauses, and the next take lets th
   constexpr int kDepth = 4;
   const CollectionPlan plan = fake_plan(2, 4);
   std::atomic<int> begun{0};
-  FreeActors actors(plan, CompanionPlace::kThreads, kDepth,
-                    fake_actors(plan.parameter_count, [&](int, int, const auto&) { begun.fetch_add(1); }));
+  AsyncActors actors(plan, WorkerPlace::kThreads, kDepth,
+                     fake_actors(plan.parameter_count, [&](int, int, const auto&) { begun.fetch_add(1); }));
   actors.publish(std::vector<float>(plan.parameter_count, 1.0F));
   const std::atomic<bool> stop{false};
   int begun_in_pauses = 0;
   for (int pause = 0; pause < 200; ++pause) {
     // Makes room in the queues, which the actors fill at once.
     for (int segment = 0; segment < kDepth; ++segment) {
-      FreeActors::Arrival arrival;
+      AsyncActors::Arrival arrival;
       REQUIRE(actors.take(stop, arrival));
       actors.release(arrival);
     }
@@ -212,9 +210,9 @@ TEST_CASE("no segment begins while the learner pauses, and the next take lets th
 }
 
 TEST_CASE("segments that began under another step cost are dropped, and the next one says so") {
-  for (const CompanionPlace place : {CompanionPlace::kThreads, CompanionPlace::kProcesses}) {
+  for (const WorkerPlace place : {WorkerPlace::kThreads, WorkerPlace::kProcesses}) {
     const CollectionPlan plan = fake_plan(2, 4);
-    FreeActors actors(plan, place, 2, fake_actors(plan.parameter_count));
+    AsyncActors actors(plan, place, 2, fake_actors(plan.parameter_count));
     const std::atomic<bool> stop{false};
     const std::vector<float> parameters(plan.parameter_count, 0.0F);
     actors.publish(parameters);
@@ -222,7 +220,7 @@ TEST_CASE("segments that began under another step cost are dropped, and the next
     for (const bool charge : {false, true, false}) {
       actors.charge_step_cost(charge);
       for (int segment = 0; segment < 6; ++segment) {
-        FreeActors::Arrival arrival;
+        AsyncActors::Arrival arrival;
         REQUIRE(actors.take(stop, arrival));
         CHECK(arrival.taken.note.charged == charge);
         int& before = last[static_cast<std::size_t>(arrival.taken.actor)];
@@ -238,22 +236,22 @@ TEST_CASE("an actor that dies is named, and a stop ends the wait") {
   const CollectionPlan plan = fake_plan(2, 4);
   const std::vector<float> parameters(plan.parameter_count, 1.0F);
   {
-    FreeActors actors(plan, CompanionPlace::kProcesses, 1,
-                      fake_actors(plan.parameter_count, [](int first, int, const std::atomic<bool>& stop) {
-                        if (first > 0) _exit(3);
-                        wait_for_stop(stop);
-                      }));
+    AsyncActors actors(plan, WorkerPlace::kProcesses, 1,
+                       fake_actors(plan.parameter_count, [](int first, int, const std::atomic<bool>& stop) {
+                         if (first > 0) _exit(3);
+                         wait_for_stop(stop);
+                       }));
     actors.publish(parameters);
-    FreeActors::Arrival arrival;
+    AsyncActors::Arrival arrival;
     const std::atomic<bool> stop{false};
     CHECK_THROWS_AS(actors.take(stop, arrival), WorkerDied);
   }
-  for (const CompanionPlace place : {CompanionPlace::kThreads, CompanionPlace::kProcesses}) {
-    FreeActors actors(plan, place, 1, fake_actors(plan.parameter_count, [](int, int, const std::atomic<bool>& stop) {
-                        wait_for_stop(stop);
-                      }));
+  for (const WorkerPlace place : {WorkerPlace::kThreads, WorkerPlace::kProcesses}) {
+    AsyncActors actors(plan, place, 1, fake_actors(plan.parameter_count, [](int, int, const std::atomic<bool>& stop) {
+                         wait_for_stop(stop);
+                       }));
     actors.publish(parameters);
-    FreeActors::Arrival arrival;
+    AsyncActors::Arrival arrival;
     const std::atomic<bool> stop{true};
     CHECK_FALSE(actors.take(stop, arrival));
   }
@@ -276,7 +274,7 @@ TEST_CASE("what a dead reader held is written again once it is let go, and what 
 
 TEST_CASE("the slot that a dead actor was at is that of the next one, and what it had put stays") {
   SharedRegion region("a test", TrajectoryQueues::bytes_for(1, 2, sizeof(int)));
-  TrajectoryQueues queues(region, 1, 2, sizeof(int));
+  TrajectoryQueues queues(region, 1, 2, sizeof(int), ExchangeOrder::kArrival);
   const auto write = [&](int value) {
     const std::span<std::byte> slot = queues.await_free(0, kSleeper);
     *reinterpret_cast<int*>(slot.data()) = value;
@@ -302,11 +300,11 @@ TEST_CASE(
   constexpr int kWorkers = 3;
   constexpr int kSegmentsOfLife = 2;
   const CollectionPlan plan = fake_plan(kWorkers, 6);
-  FreeActors actors(plan, CompanionPlace::kProcesses, 2,
-                    fake_actors(plan.parameter_count, [](int first, int round, const std::atomic<bool>&) {
-                      const bool mortal = first > 0;
-                      if (mortal && round % FakeActor::kRoundsOfStart > kSegmentsOfLife) raise(SIGKILL);
-                    }));
+  AsyncActors actors(plan, WorkerPlace::kProcesses, 2,
+                     fake_actors(plan.parameter_count, [](int first, int round, const std::atomic<bool>&) {
+                       const bool mortal = first > 0;
+                       if (mortal && round % FakeActor::kRoundsOfStart > kSegmentsOfLife) raise(SIGKILL);
+                     }));
   std::vector<float> parameters(plan.parameter_count);
   std::vector<long> taken(kWorkers, 0);
   int wrong = 0;
@@ -315,7 +313,7 @@ TEST_CASE(
   while (taken[1] < 12 || taken[2] < 12) {
     set_parameters(parameters, version++);
     actors.publish(parameters);
-    FreeActors::Arrival arrival;
+    AsyncActors::Arrival arrival;
     const std::atomic<bool> stop{false};
     REQUIRE(actors.take(stop, arrival));
     const auto actor = static_cast<std::size_t>(arrival.taken.actor);
@@ -340,6 +338,6 @@ TEST_CASE(
 }
 
 TEST_CASE("plans that free-running actors cannot keep are refused") {
-  CHECK_THROWS_AS(FreeActors(fake_plan(3, 8), CompanionPlace::kThreads, 1, fake_actors(37)), std::invalid_argument);
-  CHECK_THROWS_AS(FreeActors(fake_plan(2, 8), CompanionPlace::kThreads, 0, fake_actors(37)), std::invalid_argument);
+  CHECK_THROWS_AS(AsyncActors(fake_plan(3, 8), WorkerPlace::kThreads, 1, fake_actors(37)), std::invalid_argument);
+  CHECK_THROWS_AS(AsyncActors(fake_plan(2, 8), WorkerPlace::kThreads, 0, fake_actors(37)), std::invalid_argument);
 }

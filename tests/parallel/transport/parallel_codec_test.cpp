@@ -264,7 +264,7 @@ TEST_CASE("what was sent and what is remembered add up to all gradients") {
   constexpr std::size_t kCount = 500;
   for (const char* name : {"top-k:0.02", "random-k:0.02"}) {
     const CodecSetting setting = parse_codec(name);
-    auto inner = setting.kind == CodecKind::kTopK
+    auto inner = setting.name == "top-k"
                      ? std::unique_ptr<Codec>(std::make_unique<TopKCodec>(kCount, kept_values(setting, kCount)))
                      : std::make_unique<RandomKCodec>(kCount, kept_values(setting, kCount), 3);
     ErrorFeedback codec(kCount, std::move(inner));

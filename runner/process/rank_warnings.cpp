@@ -1,0 +1,47 @@
+#include "runner/process/rank_warnings.hpp"
+
+#include <array>
+#include <string>
+#include <vector>
+
+#include "parallel/transport/mpi/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_session.hpp"
+
+namespace prl {
+
+void quieten_later_ranks(EnvironmentWarnings& warnings, int rank, int first_actor) {
+  warnings.set_quiet(rank > first_actor);
+}
+
+void gather_warnings(EnvironmentWarnings& warnings, const MpiSession& session, int first_actor) {
+  using Texts = std::array<std::array<char, EnvironmentWarnings::kLongest>, kWarningKinds>;
+  Texts own{};
+  for (std::size_t kind = 0; kind < kWarningKinds; ++kind) {
+    warnings.text_of(static_cast<WarningKind>(kind)).copy(own[kind].data(), own[kind].size());
+  }
+  std::vector<Texts> all(session.rank() == 0 ? static_cast<std::size_t>(session.size()) : 0);
+  check_mpi(MPI_Gather(&own, sizeof own, MPI_BYTE, all.data(), sizeof own, MPI_BYTE, 0, session.communicator()),
+            "gather the warnings");
+  for (std::size_t rank = 1; rank < all.size(); ++rank) {
+    warnings.set_quiet(static_cast<int>(rank) == first_actor);
+    for (std::size_t kind = 0; kind < kWarningKinds; ++kind) {
+      if (all[rank][kind].front() != '\0') warnings.raise(static_cast<WarningKind>(kind), all[rank][kind].data());
+    }
+  }
+}
+
+void send_warnings_to_learner(EnvironmentWarnings& warnings, const LifelineCall& line) {
+  warnings.forward_to([line](WarningKind kind, const std::string& text) {
+    line.send_text(std::to_string(static_cast<int>(kind)) + " " + text);
+  });
+}
+
+TextHandler receiver_of_warnings(EnvironmentWarnings& warnings) {
+  return [&warnings](const std::string& message) {
+    std::size_t digits = 0;
+    const auto kind = static_cast<WarningKind>(std::stoi(message, &digits));
+    warnings.raise(kind, message.substr(digits + 1));
+  };
+}
+
+}  // namespace prl
