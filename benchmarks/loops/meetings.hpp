@@ -21,7 +21,7 @@
 
 namespace prl {
 
-using MeetingSide = std::unique_ptr<ParameterAgreement<float>>;
+using MeetingSide = std::unique_ptr<ParameterSync<float>>;
 // Makes a member's side of a method that works over any transport.
 using MeetingMethod = std::function<MeetingSide(Transport&, std::span<const float> initial)>;
 // Makes a member's side, and owns what all members share.

@@ -73,9 +73,12 @@ void register_codec(const std::string& name) {
 }  // namespace prl
 
 int main(int argc, char** argv) {
-  for (const char* name : {"fp16", "bf16", "int8", "top-k:0.01", "random-k:0.01"}) {
-    prl::register_codec<prl::CodecLoop>(name);
+  for (const std::string& name : prl::codec_examples()) {
+    if (prl::parse_codec(name).sums_factors()) {
+      prl::register_codec<prl::PowerSgdLoop>(name);
+    } else {
+      prl::register_codec<prl::CodecLoop>(name);
+    }
   }
-  for (const char* name : {"power-sgd:1", "power-sgd:4"}) prl::register_codec<prl::PowerSgdLoop>(name);
   return prl::run_benchmarks(argc, argv);
 }

@@ -1,6 +1,6 @@
 // Members that learn by themselves meet on their parameters, those of two separate 256x256 networks (135,000 floats):
 //
-//   meeting/server/threads|mpi/members:2…4   theta <- theta + mean(theta_i - theta) at a synchronous server
+//   meeting/METHOD/threads|mpi/members:2…4   a method of runner/config/sync_methods.cpp, such as the server
 //   meeting/GRAPH/threads|mpi/members:4      a round of gossip: a mean with those that a graph connects; ring also with 2
 //   meeting/pairs/threads/members:2…4        gossip without rounds: a mean with one that is not asked
 //
@@ -8,6 +8,7 @@
 // memory, as processes do. An iteration is a meeting of every member; without rounds it is one of member 0, while the
 // others meet as well. `bytes` are those that member 0, who also serves, sends for it. The asynchronous server is
 // parameter_server's subject.
+#include <algorithm>
 #include <atomic>
 #include <latch>
 #include <optional>
@@ -19,6 +20,7 @@
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "benchmarks/micro/support/required_work.hpp"
+#include "runner/config/sync_methods.hpp"
 
 namespace prl {
 namespace {
@@ -26,6 +28,16 @@ namespace {
 constexpr std::size_t kParameters = 135000;
 constexpr int kPieces = 17;  // of a copy that pairs average: as many as the runner makes
 constexpr benchmark::IterationCount kBatch = 32;
+
+MeetingMethod factory_of(const SyncMethod& method, int members, GossipTopology graph) {
+  RunConfiguration c;
+  c.workers = members;
+  c.seed = kGossipSeed;
+  c.graph = graph;
+  return [c, &method](Transport& transport, std::span<const float> initial) {
+    return method.make(c, transport, initial);
+  };
+}
 
 // Members take as much as they send; in rounds nobody goes on before another's parameters are there.
 void count_meetings(benchmark::State& state, int members, MeetingLoop& loop, bool in_rounds) {
@@ -80,17 +92,25 @@ void register_meeting(const std::string& kind, int members, const MeetingMethod&
                [=, &session](benchmark::State& state) { meet_as_rank(state, *session, method); });
 }
 
+// A method that takes --graph has a row for each graph.
+void register_method(const SyncMethod& method, std::optional<MpiSession>& session) {
+  const bool takes_graph = std::ranges::count(method.defining_options, "graph") > 0;
+  for (const int members : {2, 4}) {
+    for (const GossipTopology graph : kGossipTopologies) {
+      if (graph != GossipTopology::kRing && (members == 2 || !takes_graph)) continue;
+      const std::string name(takes_graph ? name_of(graph) : method.name);
+      register_meeting(name, members, factory_of(method, members, graph), session);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace prl
 
 int main(int argc, char** argv) {
   std::optional<prl::MpiSession> session;
   if (prl::launched_by_mpi()) session.emplace();
-  for (const int members : {2, 4}) prl::register_meeting("server", members, prl::at_a_server, session);
-  prl::register_meeting("ring", 2, prl::gossip_over(prl::GossipTopology::kRing), session);
-  for (const prl::GossipTopology graph : prl::kGossipTopologies) {
-    prl::register_meeting(std::string(name_of(graph)), 4, prl::gossip_over(graph), session);
-  }
+  for (const prl::SyncMethod& method : prl::sync_methods()) prl::register_method(method, session);
   for (const int members : {2, 4}) {
     prl::register_local("meeting/pairs/threads/members:" + std::to_string(members),
                         [=](benchmark::State& state) { prl::meet_in_pairs(state, members); });

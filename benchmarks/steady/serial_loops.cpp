@@ -55,31 +55,30 @@ std::vector<SteadyLoop> serial_loops() {
   const auto prioritised = std::make_shared<FullReplay>(1000, true);
   const auto batch = std::make_shared<DrawnBatch>(32);
   const TabularAgentSetting agent = agent_setting(TabularRule::kQLearning, 100);
-  return {stepping<CartPole<float>>(),
-          stepping<Acrobot<float>>(),
-          stepping<MountainCar<float>>(),
-          stepping<MountainCarContinuous<float>>(),
-          stepping<Pendulum<float>>(),
-          serial_loop<InferenceLoop>("policy/forward/sb3/batch:1", "sb3", 1),
-          serial_loop<InferenceLoop>("policy/forward/sb3/batch:16", "sb3", 16),
-          {"returns/gae", [trajectory] { trajectory->compute_gae(); }},
-          {"returns/vtrace", [trajectory] { trajectory->compute_vtrace(); }},
-          {"returns/discounted", [trajectory] { trajectory->compute_discounted(); }},
-          serial_loop<OptimiserLoop>("step/adam", OptimiserKind::kAdam, kCountedFloats),
-          serial_loop<OptimiserLoop>("step/rmsprop", OptimiserKind::kRmsProp, kCountedFloats),
-          {"replay/add", [prioritised] { prioritised->add(); }},
-          {"replay/sample/uniform", [uniform, batch] { uniform->sample(*batch); }},
-          {"replay/sample/prioritised", [prioritised, batch] { prioritised->sample(*batch); }},
-          {"replay/feedback", [prioritised, batch] { prioritised->feed_back(batch->slots); }},
-          coding<CodecLoop>("fp16"),
-          coding<CodecLoop>("bf16"),
-          coding<CodecLoop>("int8"),
-          coding<CodecLoop>("top-k:0.01"),
-          coding<CodecLoop>("random-k:0.01"),
-          coding<PowerSgdLoop>("power-sgd:4"),
-          updating<PlainCells>("plain"),
-          updating<RelaxedCells>("relaxed"),
-          serial_loop<TableAgentLoop<RelaxedCells>>("tabular/agent", small_table(), agent)};
+  std::vector<SteadyLoop> loops = {stepping<CartPole<float>>(),
+                                   stepping<Acrobot<float>>(),
+                                   stepping<MountainCar<float>>(),
+                                   stepping<MountainCarContinuous<float>>(),
+                                   stepping<Pendulum<float>>(),
+                                   serial_loop<InferenceLoop>("policy/forward/sb3/batch:1", "sb3", 1),
+                                   serial_loop<InferenceLoop>("policy/forward/sb3/batch:16", "sb3", 16),
+                                   {"returns/gae", [trajectory] { trajectory->compute_gae(); }},
+                                   {"returns/vtrace", [trajectory] { trajectory->compute_vtrace(); }},
+                                   {"returns/discounted", [trajectory] { trajectory->compute_discounted(); }},
+                                   serial_loop<OptimiserLoop>("step/adam", OptimiserKind::kAdam, kCountedFloats),
+                                   serial_loop<OptimiserLoop>("step/rmsprop", OptimiserKind::kRmsProp, kCountedFloats),
+                                   {"replay/add", [prioritised] { prioritised->add(); }},
+                                   {"replay/sample/uniform", [uniform, batch] { uniform->sample(*batch); }},
+                                   {"replay/sample/prioritised", [prioritised, batch] { prioritised->sample(*batch); }},
+                                   {"replay/feedback", [prioritised, batch] { prioritised->feed_back(batch->slots); }},
+                                   coding<PowerSgdLoop>("power-sgd:4"),
+                                   updating<PlainCells>("plain"),
+                                   updating<RelaxedCells>("relaxed"),
+                                   serial_loop<TableAgentLoop<RelaxedCells>>("tabular/agent", small_table(), agent)};
+  for (const std::string& codec : codec_examples()) {
+    if (!parse_codec(codec).sums_factors()) loops.push_back(coding<CodecLoop>(codec));
+  }
+  return loops;
 }
 
 }  // namespace prl

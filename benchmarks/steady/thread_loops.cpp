@@ -105,7 +105,7 @@ SteadyLoop running_freely() {
     SharedRegion region{"versions and trajectories", ParameterVersions::bytes_for(1, kCountedFloats) +
                                                          TrajectoryQueues::bytes_for(1, 1, kSegmentBytes)};
     ParameterVersions versions{region, 1, kCountedFloats};
-    TrajectoryQueues queues{region, 1, 1, kSegmentBytes};
+    TrajectoryQueues queues{region, 1, 1, kSegmentBytes, ExchangeOrder::kArrival};
     std::vector<float> parameters = std::vector<float>(kCountedFloats);
     Waiter waiter = waiter_for(2);
   };
