@@ -8,7 +8,7 @@
 namespace prl {
 namespace {
 
-// experiments/machine/build.py waits longer than all three questions together.
+// prl/study/machine/build.py waits longer than all three questions together.
 constexpr std::chrono::seconds kDriverLimit{45};
 constexpr std::chrono::seconds kTorchLimit{120};  // Its CUDA libraries have gigabytes, and may lie on a network disk.
 

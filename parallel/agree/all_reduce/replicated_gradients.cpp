@@ -9,7 +9,7 @@
 namespace prl {
 
 // Each member reads all gradients, so the work that one barrier adds grows with their total size. What it saves does not.
-// On two cores the two ways tie at about this size (the group small_all_reduce of benchmarks.speed_targets).
+// On two cores the two ways tie at about this size.
 bool one_barrier_pays(int members, std::size_t parameter_count) {
   constexpr std::size_t kMostFloatsOfAllGradients = 4096;
   return members > 1 && static_cast<std::size_t>(members) * parameter_count <= kMostFloatsOfAllGradients;
