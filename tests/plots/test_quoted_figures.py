@@ -18,7 +18,8 @@ SHARE = Measured(0.123, 0.1, 0.2, 6, id="s.share:serial")
 
 def refreshed(text, stored):
     def lookup(page, name):
-        return next((found for run in stored if page.startswith(run) for found in stored[run] if found.id == name), None)
+        estimates = (found for run in stored if page.startswith(run) for found in stored[run])
+        return next((found for found in estimates if found.id == name), None)
 
     return with_current_figures(text, lookup)
 

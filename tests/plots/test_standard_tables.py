@@ -75,10 +75,17 @@ def test_a_users_own_tables_and_comparisons_are_shown_and_their_text_stays_text(
 
 
 def test_a_page_shows_what_it_names_and_saves_its_other_tables():
-    page = '[page]\nfindings = ["The rate was {rate:g-serial whole value}.", "Unknown {rate:g-absent}."]'
+    page = '[page]\nfindings = ["The rate was {rate:g-serial whole value}.", "Unknown {rate:g-absent}."]\n'
+    page += """shows = ["runs"]
+    [[table]]
+    id = "runs"
+    title = "Runs"
+    rows = [{ cell = "g-serial" }]
+    columns = [{ heading = "n", shows = "runs" }]
+    """
     files = files_of(model_records(PAIR + OWN.replace('comparison = "speedup"', 'comparison = "rate"') + page))
     assert "The rate was 10,000." in files["report.md"] and "Unknown" not in files["report.md"].partition("<details")[0]
-    assert "<table" not in files["report.html"] and "tables/mine/paper.csv" in files
+    assert files["report.html"].count("<table") == 1 and "tables/mine/paper.csv" in files
 
 
 def test_a_mode_has_its_common_name_unless_the_user_changed_something_else():
