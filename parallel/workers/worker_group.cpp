@@ -14,7 +14,7 @@ WorkerGroup::WorkerGroup(WorkerPlace place, int workers, const std::function<voi
     try {
       work(worker);
     } catch (const WorkerDismissed&) {
-      // Worker 0 reports the cause.
+      return;  // Worker 0 reports the cause.
     }
   };
   if (place == WorkerPlace::kThreads) {

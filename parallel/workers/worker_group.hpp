@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <exception>
 #include <functional>
 #include <memory>
@@ -16,9 +17,10 @@
 
 namespace prl {
 
-enum class WorkerPlace { kThreads, kProcesses };
+enum class WorkerPlace : std::uint8_t { kThreads, kProcesses };
 
 // A worker's watch throws this to end a wait once worker 0 is leaving. The worker then ends without an error.
+// It is no std::exception, so that no handler of errors takes it for one.
 struct WorkerDismissed {};
 
 class WorkerGroup {

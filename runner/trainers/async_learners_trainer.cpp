@@ -66,7 +66,7 @@ void SegmentCounts::take(RoundOutcome& outcome, const SegmentReport& report) {
   updates_ += report.updates;
   std::optional<ReplayCounts>& replay = replays_[static_cast<std::size_t>(report.worker)];
   // A replay that has not grown is of a worker in the place of one that died.
-  if (report.replay && report.replay->added <= replay->added) {
+  if (report.replay && replay && report.replay->added <= replay->added) {
     replays_lost_.added += replay->added;
     replays_lost_.sampled += replay->sampled;
   }

@@ -217,7 +217,7 @@ void in_data_parallel_workers(const RunConfiguration& c, const DataParallelWork&
   SharedRegion region("the flags that end a run", SharedRegion::bytes_for<SharedFlags>(1));
   SharedFlags& flags = region.make<SharedFlags>();
   const auto leave_if_dismissed = [&flags] {
-    if (flags.dismissed.load()) throw WorkerDismissed();
+    if (flags.dismissed.load()) throw WorkerDismissed();  // NOLINT(bugprone-std-exception-baseclass)
   };
   const auto serve = [&](int worker) { work({worker, flags.stop, flags.left_rounds}, leave_if_dismissed); };
   const auto dismiss = [&flags] {

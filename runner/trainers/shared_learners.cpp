@@ -122,7 +122,7 @@ class SharedLearner : public AsyncLearner {
  public:
   // `waiter` is how it waits for its turn at the server or at a copy.
   SharedLearner(const RunConfiguration& configuration, const NetworkLayout& layout, LearnerBoard& board, int worker,
-                std::unique_ptr<Actor> actor, Waiter waiter);
+                std::unique_ptr<Actor> actor, const Waiter& waiter);
   ~SharedLearner() { destroy_worker(); }
 
  private:
@@ -130,7 +130,7 @@ class SharedLearner : public AsyncLearner {
 };
 
 SharedLearner::SharedLearner(const RunConfiguration& c, const NetworkLayout& layout, LearnerBoard& board, int worker,
-                             std::unique_ptr<Actor> actor, Waiter waiter)
+                             std::unique_ptr<Actor> actor, const Waiter& waiter)
     : AsyncLearner(c, layout, worker, std::move(actor), board.model().storage_of(worker)) {
   SharedModel& model = board.model();
   const std::uint32_t start = board.tickets().starts(worker);
