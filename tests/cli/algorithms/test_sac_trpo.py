@@ -127,7 +127,7 @@ def test_the_replay_takes_little_more_memory_than_its_transitions(tmp_path):
         (f"--algorithm sac --env py:{ROOT}/tests/support/user_envs.py:Walk --env-arg actions=box", "unbounded"),
         ("--algorithm sac --batch 2 --envs 4 --steps-per-round 4 --shards 4", "--batch"),
         ("--algorithm trpo --trunk shared", "--trunk"),
-        ("--algorithm trpo --collect threads --workers 2 --agreement all-reduce --codec fp16", "exact"),
+        ("--algorithm trpo --collect processes --workers 2 --agreement all-reduce --codec fp16", "exact"),
         ("--algorithm ppo --env CartPole-v1 --sde true", "--sde"),
     ],
 )

@@ -341,9 +341,9 @@ def _runnable_study(path: Path, name: str, source: str, data: Table) -> Study:
         if count > 1:
             raise ValueError(f"two tables or figures have the id '{item}', which names their files: choose another")
     claims = claims_of(data)
-    check_cells(claims, [cell.name.removeprefix(f"{name}.") for cell in study.cells])
     if not study.derived:
         check_ids(claims, {declaration.id.removeprefix(f"{name}.") for declaration in study.declarations})
+    check_cells(claims, [cell.name.removeprefix(f"{name}.") for cell in study.cells])
     return study
 
 
