@@ -1,6 +1,6 @@
 """Kills random workers of free-running runs at random moments, and checks that the runs go on and count what was lost.
 
-    python -m kill_workers --kills 100 [--mode NAME ...] [--seed N]
+    python tests/support/kill_workers.py --kills 100 [--mode NAME ...] [--seed N]
 
 Runs `prl train` with workers in processes, or with actors that an MPI learner has started (`--spawn-actors true`), in each
 mode as often as it takes, and kills its workers with SIGKILL. Of every
@@ -293,7 +293,7 @@ def _row(cells: list[str]) -> str:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="python -m kill_workers", description=(__doc__ or "").splitlines()[0])
+    parser = argparse.ArgumentParser(prog="python tests/support/kill_workers.py", description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--kills", type=int, default=100, help="workers to kill in each mode")
     parser.add_argument("--mode", action="append", choices=sorted(MODES), help="one of several; all by default")
     parser.add_argument("--seed", type=int, default=1, help="seed of the runs, and of who is killed when")

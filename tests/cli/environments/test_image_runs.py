@@ -97,7 +97,7 @@ def test_advice_is_given_for_images(monkeypatch):
         (f"{NOISE} --algorithm dqn --replay-capacity 2000000000 --collect mpi --workers 2", " GB"),
         (f"{NOISE} --device cuda --collect processes --workers 2 --agreement all-reduce", "forked"),
         (f"{NOISE} --backpropagation flat --device cuda", "convolutions"),
-        (f"{NOISE} --collect mpi --workers 2 --steps-per-round 800000", "MPI message"),
+        (f"{NOISE} --collect mpi --workers 2 --steps-per-round 1600000", "MPI message"),
     ],
     ids=range(10),
 )

@@ -1,4 +1,4 @@
-"""Workers of free-running runs that are killed at random moments; `python -m kill_workers` kills more of them."""
+"""Workers of free-running runs that are killed at random moments; `python tests/support/kill_workers.py` kills more of them."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ MODES = ["actors", "mpi-actors", "server", "pairs", "table-agents", "table-serve
 def test_runs_go_on_without_workers_that_are_killed(mode: str) -> None:
     if mode == "mpi-actors":
         skip_unless_it_spawns()
-    command = [sys.executable, "-m", "kill_workers", "--mode", mode, "--prl", str(PRL)]
+    command = [sys.executable, "tests/support/kill_workers.py", "--mode", mode, "--prl", str(PRL)]
     outcome = subprocess.run(
         [*command, "--kills", "2", "--steps", "60000" if mode == "mpi-actors" else "30000"], cwd=ROOT, capture_output=True, text=True, timeout=HANG_SECONDS
     )

@@ -118,7 +118,7 @@ REFUSED = [
     ("--collect threads --workers 2 --agreement server --shards 2", "--shards and"),
     ("--collect threads --workers 2 --agreement server --server-shards 3", "--workers is 2: give at most as many"),
     ("--collect threads --workers 2 --server-shards 2", "give --agreement server with it"),
-    ("--collect threads --workers 2 --agreement all-reduce --agree-every 2", "give --agreement server or gossip with it"),
+    ("--collect threads --workers 2 --agreement all-reduce --agree-every 2", "--agreement server"),
     ("--collect threads --workers 2 --agreement server --agree-every 0", "--agree-every is 0"),
     ("--schedule pipelined", "--schedule"),
     ("--collect threads --workers 2 --schedule pipelined --agreement all-reduce", "--agreement"),

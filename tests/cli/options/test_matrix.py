@@ -89,7 +89,7 @@ def test_a_preset_is_what_the_list_says(tmp_path: Path, preset: dict[str, Any]) 
 
 def test_presets_of_the_documents_are_what_these_state() -> None:
     documents = tomllib.loads((ROOT / "experiments" / "documents.toml").read_text(encoding="utf-8"))
-    stated = {entry["id"]: entry.get("setting", {}) for entry in (*documents["table"], *documents["claim"])}
+    stated = {entry["id"]: entry.get("setting", {}) for entry in (*documents["table"], *documents["listing"])}
     preset = {(each["name"], each["environment"]): each["settings"] for each in LIST["presets"]}
 
     ppo, speed = preset["d4", "Pendulum-v1"], stated["D4.speed"]
@@ -105,7 +105,7 @@ def test_presets_of_the_documents_are_what_these_state() -> None:
     assert (reinforce["returns"], reinforce["gamma"], reinforce["baseline"]) == ("whole-episode", 1, False)
 
     # Greedy, without a target network; of all agents' queues once, what D1.c4's note says.
-    dqn, agents = preset["d1", "CartPole-v1"], stated["D1.c4"]
+    dqn, agents = preset["d1", "CartPole-v1"], stated["D1.agents"]
     batch = agents["agents"] * agents["queue_per_agent"]
     assert (dqn["learning_rate"], dqn["hidden"]) == (agents["lr"], [agents["hidden"]])
     assert [dqn[name] for name in ("batch", "replay_capacity", "train_every", "steps_per_round")] == [batch] * 4
