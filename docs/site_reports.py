@@ -46,7 +46,11 @@ def _add_reports(app: Any, error: Exception | None) -> None:
     site = Path(app.outdir)
     # The reference run comes last, because it links only to the reports that it finds beside its own.
     for records in sorted(SUITE.glob("results/reference/**/records"), key=lambda path: path.parent == REFERENCE):
-        write_report(records, site / records.parent.relative_to(SUITE))
+        folder = site / records.parent.relative_to(SUITE)
+        # A report replaces no file that it did not write.
+        for page in list(folder.rglob("*.html")):
+            page.unlink()
+        write_report(records, folder)
     for page in site.glob("results/reference/**/*.html"):
         _join_to_manual(page, site)
     if broken := broken_links(site):
