@@ -38,7 +38,7 @@ class Algorithm:
 
     @property
     def runs(self) -> dict[str, WholeRun]:
-        """By mode."""
+        """The whole trainings, by the name of their mode."""
         return {run.cell.label: run for run in self.training.runs}
 
     @property
@@ -59,7 +59,7 @@ class Algorithm:
 
 
 def algorithms_of(study: StudyResults) -> list[Algorithm]:
-    """Those with a serial run. A training's `group` is one of this study, or STUDY.GROUP."""
+    """The algorithms that have a serial run. A training's `group` is one of this study, or STUDY.GROUP."""
     trainings = {training.group.name: training for training in trainings_of(study)}
     for name in {used.partition(".")[0] for used in study.file.uses} & study.results.studies.keys():
         trainings |= {f"{name}.{found.group.name}": found for found in trainings_of(study.results.studies[name])}

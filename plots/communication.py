@@ -105,7 +105,7 @@ def _codecs_and_lengths(study: StudyResults) -> list[tuple[str, int]]:
 
 
 def crossovers(study: StudyResults) -> Iterator[Measured]:
-    """In Gb/s."""
+    """The bandwidth at which each codec breaks even, in Gb/s."""
     for codec, floats in _codecs_and_lengths(study):
         costs = [median_cost([run], codec, floats) for run in study.runs(_COSTS)]
         rates = [crossover_bytes_per_second(floats, cost, study.parameters["workers"]) / GIGABIT for cost in costs]

@@ -127,7 +127,7 @@ def _late_factor(curve: list[float]) -> float:
 
 
 def _squared_factors(curve: list[float]) -> tuple[float, int]:
-    """Their sum and number. Pairs that happen to agree end a run early, so a mean over runs would be biased."""
+    """The squared factors summed and counted. Pairs that agree by chance end a run early, which biases a mean."""
     factors = [(after / before) ** 2 for before, after in pairwise(curve) if before > _FLOOR]
     return sum(factors), len(factors)
 

@@ -152,7 +152,7 @@ def _doubts(grid: Grid, point: Point) -> Doubts:
 
 
 def doubts(grid: Grid) -> list[Doubts]:
-    """Of the speedups that have at least one."""
+    """The doubts about each speedup that has any."""
     found = (_doubts(grid, point) for point in grid.points)
     return [entry for entry in found if entry != Doubts(entry.point, False, False, False, False)]
 

@@ -21,7 +21,7 @@ Curve = dict[int, Measured]  # speedups by the number of workers, which includes
 
 
 def curves_of(study: StudyResults | None) -> dict[str, Curve]:
-    """By the label of their mode. `--workers auto` stands at the most threads that it could choose."""
+    """The curves by the label of their mode. `--workers auto` stands at the most threads that it could choose."""
     if study is None:
         return {}
     labels = {mode.name: mode.label for mode in MODES}

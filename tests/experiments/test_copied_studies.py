@@ -63,3 +63,12 @@ def test_an_edited_copy_runs_a_program_of_the_suite_and_gets_the_originals_page(
     assert any(row["id"].startswith("mine.two_at_once:") for row in read_json(output / "estimates.json")["estimates"])
     tables = {path.stem for path in output.glob("tables/mine/*.csv")}
     assert {view.file.replace("task_parallelism", "mine") for view in study_named("task_parallelism").views} & tables
+
+
+def test_the_default_profile_leaves_only_the_named_groups_to_a_request():
+    def groups(*words):
+        task = task_of("--profile", "default", "--prl", PRL, *words)
+        return {stage.group for stage in task.stages(Costs()) if stage.study == "stopwatch" and task.chosen(stage)}
+
+    assert groups() == {"cheetah"}
+    assert groups("--only", "stopwatch") == {"cheetah", "lander", "sac"}
