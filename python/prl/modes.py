@@ -23,6 +23,7 @@ PLACES = {"threads": "threads", "processes": "processes", "mpi": "MPI ranks"}
 # With --network, each worker has an interpreter with PyTorch, which takes about this much memory and time to start.
 INTERPRETER_BYTES = 0.23e9
 INTERPRETER_START_SECONDS = 2.0
+_RECORDED_SCHEDULES = {"lock-step": "sync", "free-running": "async"}
 
 
 @dataclass(frozen=True)
@@ -45,7 +46,7 @@ class Form:
     @property
     def needs_equal_shares(self) -> bool:
         """Whether the number of workers must divide that of the environments."""
-        return "--agreement" in self.options or "free-running" in self.options
+        return "--agreement" in self.options or "--schedule async" in self.options
 
 
 SYNCHRONOUS, PIPELINED, ASYNCHRONOUS, ALL_REDUCE = FORMS = (
@@ -55,9 +56,7 @@ SYNCHRONOUS, PIPELINED, ASYNCHRONOUS, ALL_REDUCE = FORMS = (
         "--schedule pipelined",
         "while worker 0 learns from the round before: parameters that act are one round old",
     ),
-    Form(
-        "asynchronous", "--schedule free-running", "beside a learner that takes what comes, from parameters of any age"
-    ),
+    Form("asynchronous", "--schedule async", "beside a learner that takes what comes, from parameters of any age"),
     Form("all-reduce", "--agreement all-reduce", "gradients are summed: what the serial code does with as many shards"),
 )
 MESSAGES = Form("all-reduce-messages", "--agreement all-reduce", "gradients cross in MPI messages, as between hosts")
@@ -151,10 +150,14 @@ def with_usual_names(text: str) -> str:
     return with_usual_spelling(text.replace("(1 workers)", "(1 worker)"))
 
 
+def option_value(recorded: str) -> str:
+    """A mode's choice as `prl train` takes it. Records and `prl list --json` have other words for two schedules."""
+    return _RECORDED_SCHEDULES.get(recorded, recorded)
+
+
 def with_usual_spelling(text: str) -> str:
-    """A command or its options for printing, with the schedules spelled as in the help. Records keep the long words."""
-    text = re.sub(r"(--schedule[ =])free-running\b", r"\1async", text)
-    return re.sub(r"(--schedule[ =])lock-step\b", r"\1sync", text)
+    """A stored command or its options, with the schedule as `prl train` takes it."""
+    return re.sub(r"(?<=--schedule[ =])[\w-]+", lambda found: option_value(found[0]), text)
 
 
 # The rows of MODES that are not timed as ALGORITHM/round/PLACE_ENDING. A round with mpi_split sends messages.
@@ -171,7 +174,7 @@ def flags_and_benchmarks() -> dict[str, tuple[str, str]]:
     """Maps each mode's name to its flags for two cores and its benchmarks' prefix. The five modes come first."""
     modes = {name: (f"--collect {place}", f"ppo/round/{place}") for place, name in FIVE_MODES.items()}
     for row in MODES:
-        flags = with_usual_spelling(mode_of(2 - row.spares_a_core, row.place, row.form).options)
+        flags = mode_of(2 - row.spares_a_core, row.place, row.form).options
         whole_round = f"ppo/round/{row.place}{_ENDINGS.get(row.form, '')}"
         modes[row.label] = flags, _OTHER_BENCHMARKS.get(row.name, whole_round)
     return modes | {"auto": ("--workers auto", "ppo/round/auto")}

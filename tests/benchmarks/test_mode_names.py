@@ -57,7 +57,6 @@ def test_advice_prints_the_modes_own_names():
     for row in MODES:
         mode = mode_of(3, row.place, row.form)
         assert row.spares_a_core or with_usual_names(mode.label).startswith(f"{row.label} (3 ")
-        assert "free-running" not in with_usual_names(mode.options)
 
 
 def test_the_list_names_the_programs_beside_standard_output(rows, monkeypatch, capsys):

@@ -62,7 +62,7 @@ def test_only_weak_scaling_and_asynchronous_actors_grow_the_round_and_every_repl
     for run in runs:
         options = typed(run.arguments)
         sizes = [int(options.get(name, 0)) for name in ("--envs", "--steps-per-round", "--minibatch")]
-        has_actors = options.get("--schedule") in ("async", "free-running") and "--agreement" not in options
+        has_actors = options.get("--schedule") == "async" and "--agreement" not in options
         factor = run.cell.workers if run.cell.scaling == "weak" or has_actors else 0
         assert sizes == [16 * factor, 2048 * factor, 0]
         assert ("--stagger-resets" in options) == (run.cell.scaling == "weak")
@@ -190,7 +190,7 @@ def test_a_short_budget_keeps_an_asynchronous_mode_for_uneven_steps(task_for, mo
     monkeypatch.setitem(PROFILE, "step_seconds", {"mean": mean, "median": 1e-4, "longest": 0.1})
     task = task_for("--budget", "60s", "--dry-run")
     schedules = {run.cell.option("schedule") for run in runs_of(task) if run.cell.workers > 1}
-    assert "" in schedules and ("free-running" in schedules) == is_kept
+    assert "" in schedules and ("async" in schedules) == is_kept
     assert ("100 ms" in " ".join(task.outside.left_out)) == is_kept
 
 

@@ -240,10 +240,10 @@ def test_a_synchronisation_method_that_python_does_not_know_has_a_digest_of_its_
     words = ["train", *serial, "--collect", "threads", "--workers", "8", "--agreement", "diloco"]
     expected = ExpectedDigests(model_build())
     assert expected.of(words[:-2])["digest"] and not expected_digests.serial_equivalent(words)
-    for schedule in ([], ["--schedule", "lock-step"]):
+    for schedule in ([], ["--schedule", "sync"]):
         entry = expected.of([*words, *schedule])
         assert "--agreement diloco" in entry["serial"] and not entry["digest"]
-    assert not expected.of([*words, "--schedule", "free-running"])
+    assert not expected.of([*words, "--schedule", "async"])
 
 
 def test_a_run_without_a_stored_digest_is_never_excused():

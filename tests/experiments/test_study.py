@@ -41,7 +41,7 @@ timed = false
 options = { algorithm = "ppo", steps = "1000", envs = "16" }
 [groups.learning.cells]
 plain = {}
-free = { collect = "threads", schedule = "free-running", seconds = 4.0, replicates = "launches" }
+free = { collect = "threads", schedule = "async", seconds = 4.0, replicates = "launches" }
 
 [groups.others]
 title = "example, others"

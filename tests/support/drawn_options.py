@@ -8,6 +8,8 @@ from dataclasses import dataclass
 
 from program import PRL, ROOT, environments_of, listed
 
+from prl.modes import option_value
+
 # By the type that the help gives an option. Choices list their own values, and any other type takes its example.
 VALUES = {
     "N": ["0", "1", "2", "2", "3", "4", "7", "24"],
@@ -47,7 +49,7 @@ COSTLY_VALUES = {"mpi", "autograd", "cuda", "in-place", "gpu"}
 SHARE_OF_COSTLY_VALUES = 0.12
 SHARE_OF_PYTHON = 0.02
 SHARE_OF_TABLES = 0.12
-IN_THE_HELP = {"free-running": "asynchronous", "lock-step": "synchronous", "threads": "thread", "processes": "process"}
+IN_THE_HELP = {"async": "asynchronous", "sync": "synchronous", "threads": "thread", "processes": "process"}
 
 DISCRETE = ["CartPole-v1", "CartPole-v1", "Acrobot-v1", "MountainCar-v0"]
 CONTINUOUS = ["Pendulum-v1", "Pendulum-v1", "MountainCarContinuous-v0", "Hopper-v5"]
@@ -168,7 +170,7 @@ class Draw:
         # Serial and GPU collection have few modes, and would be rare among all.
         collect = self.random.choice(sorted({cell["collect"] for cell in cells}))
         cell = self.random.choice([cell for cell in cells if cell["collect"] == collect])
-        mode = {f"--{key}": value for key, value in cell.items() if f"--{key}" in self.table}
+        mode = {f"--{key}": option_value(value) for key, value in cell.items() if f"--{key}" in self.table}
         mode["--workers"] = "1" if collect in ("serial", "gpu") else self.random.choice("223")
         return mode
 

@@ -36,10 +36,10 @@ _DEPTH = 1  # of a queue, by default
 _WARMUP_ROUNDS = 2
 _STEPS_PER_ROUND = 288
 _RUN = (
-    f"--workers {WORKERS} --schedule free-running --env CartPole-v1 --envs 12 --step-cost wait:100us "
+    f"--workers {WORKERS} --schedule async --env CartPole-v1 --envs 12 --step-cost wait:100us "
     f"--hidden 16,16 --steps-per-round {_STEPS_PER_ROUND} --warmup-rounds {_WARMUP_ROUNDS} --progress none"
 )
-_TABULAR_RUN = f"--algorithm q-learning --preset basic --workers {WORKERS} --schedule free-running --env Taxi-v4 --progress none"
+_TABULAR_RUN = f"--algorithm q-learning --preset basic --workers {WORKERS} --schedule async --env Taxi-v4 --progress none"
 _TIMEOUT_SECONDS = 120.0
 _LEAVING_SECONDS = 2.0
 _DAEMON_LEAVING_SECONDS = 10.0  # of Open MPI's, which leaves after two seconds where a rank was killed

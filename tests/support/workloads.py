@@ -7,7 +7,7 @@ import numpy as np
 from program import ROOT, read_json, run, small
 
 THREADS, PROCESSES, MPI = (f"--collect {place} --workers 2" for place in ("threads", "processes", "mpi"))
-FREE = "--schedule free-running"
+FREE = "--schedule async"
 NORMALISE = "--normalise-observations true --normalise-rewards true"
 
 # One mode for each piece of code that drives actors or learners.

@@ -8,7 +8,6 @@ from collections.abc import Sequence
 
 from prl.interleave import clock
 from prl.line_width import line_width
-from prl.modes import with_usual_spelling
 from prl.study.costs.measuring import stored_costs
 from prl.study.machine.hosts import hostfile_warnings
 from prl.study.planning.estimate import slowness, wall_seconds
@@ -117,4 +116,4 @@ def print_dry_run(task: Task) -> None:
         where = f", on {len(run.hosts)} hosts" if run.hosts else ""
         if run.cell.copies:
             where = f", {run.cell.copies} at once"
-        print(f"  {run.title}{where}: {with_usual_spelling(run.shown(task.build.program, sys.executable))}")
+        print(f"  {run.title}{where}: {run.shown(task.build.program, sys.executable)}")

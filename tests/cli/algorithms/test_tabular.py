@@ -39,7 +39,7 @@ def refused(folder: Path, options: str) -> str:
         "--env Taxi-v4",
         "--env RandomMdp-S64-A8 --experience model --collect threads --workers 2 --subsets 4 --steps 20000",
         "--env CliffWalking-v1 --experience pool --collect processes --workers 3 --agreement shared --stop-at-error 1e9",
-        "--env FrozenLake-v1 --experience model --collect processes --workers 2 --agreement server --schedule free-running",
+        "--env FrozenLake-v1 --experience model --collect processes --workers 2 --agreement server --schedule async",
         "--env FrozenLake-v1 --experience model --collect mpi --workers 2 --agreement gossip",
         "--algorithm sarsa --env FrozenLake-v1 --collect threads --workers 2 --agents 4 --step-cost busy:1us --steps 2000",
     ],
@@ -110,7 +110,7 @@ def test_tables_that_gossip_have_the_same_bits_wherever_workers_run(
     assert (abs(server["error"] - records[0]["error"]) < 1e-12) == one_table
 
 
-@pytest.mark.parametrize("mode", ["threads", *(f"{place} --schedule free-running" for place in PLACES)])
+@pytest.mark.parametrize("mode", ["threads", *(f"{place} --schedule async" for place in PLACES)])
 def test_a_table_that_gossips_alone_has_the_serial_bits(tmp_path: Path, mode: str) -> None:
     options = "--env FrozenLake-v1 --experience model --steps 5000"
     alone = learn(tmp_path, f"{options} --agreement gossip --collect {mode}")
@@ -120,7 +120,7 @@ def test_a_table_that_gossips_alone_has_the_serial_bits(tmp_path: Path, mode: st
 @pytest.mark.parametrize("place", PLACES)
 def test_tables_that_are_averaged_in_pairs_count_averages_and_lags(tmp_path: Path, place: str) -> None:
     options = "--env FrozenLake-v1 --experience model --steps 60000 --look-every 20000 --workers 3 --local-updates 20"
-    record = learn(tmp_path, f"{options} --collect {place} --agreement gossip --schedule free-running")
+    record = learn(tmp_path, f"{options} --collect {place} --agreement gossip --schedule async")
     assert record["counts"]["merges"] == sum(each["merges"] for each in record["lag"]["bins"]) == 3_000
     assert record["counts"]["server_bytes"] == 2 * 3_000 * TABLE_BYTES
     # An average is a lag of the neighbour's next one at most.
@@ -134,7 +134,7 @@ def test_a_free_server_counts_every_merge_and_its_lag(tmp_path: Path) -> None:
     record = learn(
         tmp_path,
         "--env FrozenLake-v1 --experience model --steps 400000 --collect threads --workers 2 --agreement server "
-        "--schedule free-running --local-updates 10",
+        "--schedule async --local-updates 10",
     )
     assert record["counts"]["merges"] == sum(each["merges"] for each in record["lag"]["bins"]) == 40_000
     assert record["counts"]["server_bytes"] == 2 * 40_000 * 64 * 8
@@ -143,7 +143,7 @@ def test_a_free_server_counts_every_merge_and_its_lag(tmp_path: Path) -> None:
 
 def test_a_free_server_merges_as_it_is_told(tmp_path: Path) -> None:
     """One worker alone, whose merges have an order."""
-    mode = "--agreement server --schedule free-running --local-updates 10"
+    mode = "--agreement server --schedule async --local-updates 10"
     options = f"--env FrozenLake-v1 --experience model --steps 5000 {mode}"
     digests = [
         {learn(tmp_path, f"{options} --collect {place} {merging}")["values_digest"] for place in PLACES}
@@ -159,7 +159,7 @@ def test_a_free_server_merges_as_it_is_told(tmp_path: Path) -> None:
 )
 def test_ranks_serve_a_table_as_shared_memory_does(tmp_path: Path, agreement: str, bytes_of_meeting: int) -> None:
     options = "--env FrozenLake-v1 --experience model --steps 20000 --look-every 5000 --local-updates 10"
-    mode = f"{options} --agreement {agreement} --schedule free-running"
+    mode = f"{options} --agreement {agreement} --schedule async"
     shared = learn(tmp_path, f"{mode} --collect threads")
     for shards in (1, 3):
         alone = learn(tmp_path, f"{mode} --collect mpi --server-shards {shards}")
@@ -177,7 +177,7 @@ def test_ranks_serve_a_table_as_shared_memory_does(tmp_path: Path, agreement: st
 
 def test_ranks_that_run_freely_stop_at_the_error_that_was_asked_for(tmp_path: Path) -> None:
     options = "--env FrozenLake-v1 --experience model --steps 100000000 --look-every 2000 --stop-at-error 0.5"
-    record = learn(tmp_path, f"{options} --collect mpi --workers 2 --agreement server --schedule free-running --local-updates 50")
+    record = learn(tmp_path, f"{options} --collect mpi --workers 2 --agreement server --schedule async --local-updates 50")
     assert record["reached"]
     assert record["counts"]["environment_steps"] < 100_000_000
 
@@ -261,14 +261,14 @@ def test_a_file_can_name_the_rule(tmp_path: Path) -> None:
         ("--algorithm q-learning --collect threads --workers 2 --agents 3", "give a multiple"),
         ("--algorithm q-learning --experience pool --pool 0", "--pool is 0"),
         ("--algorithm q-learning --experience model --batch 0", "--batch is 0"),
-        (f"{SERVER} --schedule free-running --merge-rate 0", "give a number above 0, at most 1"),
+        (f"{SERVER} --schedule async --merge-rate 0", "give a number above 0, at most 1"),
         (f"{SERVER} --local-updates 0", "--local-updates is 0"),
         (f"{SERVER} --refresh-after-merge false", "give --agreement server --schedule async"),
-        ("--algorithm q-learning --schedule free-running", "it is always sync; only server and gossip have both"),
-        (f"{SERVER} --schedule free-running --server-shards 2", "give --collect mpi --schedule async with it"),
+        ("--algorithm q-learning --schedule async", "it is always sync; only server and gossip have both"),
+        (f"{SERVER} --schedule async --server-shards 2", "give --collect mpi --schedule async with it"),
         (f"{SERVER} --server-shards 0", "--server-shards is 0"),
         (f"{SERVER} --graph hypercube", "give --agreement gossip with it"),
-        (f"{SERVER} --agreement gossip --schedule free-running --graph one-peer", "give --graph ring, hypercube"),
+        (f"{SERVER} --agreement gossip --schedule async --graph one-peer", "give --graph ring, hypercube"),
         ("--algorithm q-learning --local-updates 2", "use server, gossip or gradients"),
         ("--algorithm q-learning --experience model --step-cost wait:1ms", "give --experience agents"),
         ("--algorithm q-learning --experience model --replay 5", "give --experience agents"),

@@ -97,7 +97,7 @@ def test_whole_rounds_are_kept(tmp_path: Path, mode: str) -> None:
 @pytest.mark.parametrize(("collect", "agreement"), [("threads", "hogwild"), ("processes", "hogwild"), ("mpi", "gossip")])
 def test_workers_that_run_freely_keep_whole_rounds(tmp_path: Path, collect: str, agreement: str) -> None:
     mode = f"{collect} --workers 2"
-    cell = f"--algorithm a2c --schedule free-running --agreement {agreement}"
+    cell = f"--algorithm a2c --schedule async --agreement {agreement}"
     arguments = ["train", *SMALL_ROUND, "--collect", *mode.split(), *cell.split(), "--record", "record.json"]
     program = Program([*arguments, "--steps", "2560000", "--step-cost", "wait:500us"], tmp_path)
     program.await_workers(processes_beside(mode))
@@ -109,7 +109,7 @@ def test_workers_that_run_freely_keep_whole_rounds(tmp_path: Path, collect: str,
 
 
 def test_free_running_ranks_leave_a_long_segment(tmp_path: Path) -> None:
-    mode = "mpi --workers 2 --schedule free-running"
+    mode = "mpi --workers 2 --schedule async"
     program = start(tmp_path, mode, "--steps 2560", " ".join(LONG_WAIT))
     program.await_workers(3)
     record = interrupted_record(program, mode)
@@ -211,8 +211,8 @@ def rounds_before_an_interrupt(folder: Path, mode: str, options: str) -> int:
         "mpi --agreement all-reduce",
         "mpi --agreement all-reduce --all-reduce shared-memory",
         "mpi --agreement gossip",
-        "threads --algorithm a2c --schedule free-running --agreement hogwild",
-        "processes --algorithm a2c --schedule free-running --agreement server",
+        "threads --algorithm a2c --schedule async --agreement hogwild",
+        "processes --algorithm a2c --schedule async --agreement server",
     ],
 )
 def test_while_worker_0_waits_for_the_others(tmp_path: Path, mode: str) -> None:
@@ -224,11 +224,11 @@ def test_while_worker_0_waits_for_the_others(tmp_path: Path, mode: str) -> None:
 @pytest.mark.parametrize(
     "mode",
     [
-        "threads --schedule free-running",
-        "processes --schedule free-running",
-        "mpi --schedule free-running",
-        "processes --schedule free-running --agreement hogwild",
-        "threads --schedule free-running --agreement server",
+        "threads --schedule async",
+        "processes --schedule async",
+        "mpi --schedule async",
+        "processes --schedule async --agreement hogwild",
+        "threads --schedule async --agreement server",
     ],
 )
 def test_while_worker_0_waits_to_evaluate(tmp_path: Path, mode: str) -> None:

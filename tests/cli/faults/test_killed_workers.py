@@ -32,7 +32,7 @@ def test_runs_go_on_without_workers_that_are_killed(mode: str) -> None:
 # With a central learner all workers are forked, else all but worker 0.
 @pytest.mark.parametrize(("mode", "forked"), [("--workers 4 --agreement hogwild", 3), ("--workers 2", 2)])
 def test_a_killed_worker_is_told_counted_and_replaced(tmp_path: Path, mode: str, forked: int) -> None:
-    options = [*f"--steps 2560 --collect processes --schedule free-running {mode}".split(), "--record", "record.json"]
+    options = [*f"--steps 2560 --collect processes --schedule async {mode}".split(), "--record", "record.json"]
     program = Program(["train", *SMALL, *LONG_WAIT, "--algorithm", "ppo", *options], tmp_path)
     workers = program.await_workers(forked)
     os.kill(workers[-1], signal.SIGKILL)
@@ -65,7 +65,7 @@ def test_a_table_goes_on_where_a_killed_worker_was(tmp_path: Path) -> None:
 
 # --- actors that an MPI learner has started
 
-SPAWNED = "--algorithm a2c --collect mpi --workers 2 --schedule free-running --spawn-actors true --steps 2560".split()
+SPAWNED = "--algorithm a2c --collect mpi --workers 2 --schedule async --spawn-actors true --steps 2560".split()
 
 
 def actors(program: Program) -> list[int]:

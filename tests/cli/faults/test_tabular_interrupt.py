@@ -34,7 +34,7 @@ def test_an_interrupt_keeps_what_was_learned(tmp_path: Path, team: str) -> None:
     [
         ("threads --agreement gossip", 0, 130),
         ("mpi --agreement gossip", 2, 130),
-        ("mpi --agreement server --schedule free-running", 3, 130),
+        ("mpi --agreement server --schedule async", 3, 130),
     ],
 )
 def test_an_interrupt_is_heard_between_looks(tmp_path: Path, mode: str, ranks: int, status: int) -> None:

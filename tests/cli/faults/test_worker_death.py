@@ -18,13 +18,13 @@ FORKED = [
     "--workers 4 --agreement gossip",
 ]
 FREE = [
-    "--workers 4 --schedule free-running",
-    "--workers 4 --agreement hogwild --schedule free-running",
-    "--workers 4 --agreement gossip --schedule free-running",
+    "--workers 4 --schedule async",
+    "--workers 4 --agreement hogwild --schedule async",
+    "--workers 4 --agreement gossip --schedule async",
 ]
 RANKED = ["--workers 3", "--workers 3 --inference learner", "--workers 2 --agreement all-reduce"]
 # Where ranks serve parameters, the first server is the victim.
-SERVED = "--workers 1 --agreement server --schedule free-running"
+SERVED = "--workers 1 --agreement server --schedule async"
 
 
 def start(folder: Path, mode: str, wait: list[str] = SHORTER_WAIT) -> Program:
@@ -96,10 +96,10 @@ def test_a_process_killed_after_the_last_round_is_not_missed(tmp_path: Path, rou
     assert len(read_json(tmp_path / "record.json")["final_evaluation"]["returns"]) == 50000
 
 
-@pytest.mark.parametrize("mode", [*RANKED, "--workers 2 --schedule free-running", SERVED])
+@pytest.mark.parametrize("mode", [*RANKED, "--workers 2 --schedule async", SERVED])
 def test_a_killed_rank_is_named(tmp_path: Path, mode: str) -> None:
     program = start(tmp_path, f"mpi {mode}")
-    ranks = program.await_workers(workers_of(mode) + ("free-running" in mode))
+    ranks = program.await_workers(workers_of(mode) + ("async" in mode))
     victim = next(pid for pid in ranks if rank_of(pid) == 1)
     os.kill(victim, signal.SIGKILL)
     outcome = program.finish(10.0)
@@ -107,7 +107,7 @@ def test_a_killed_rank_is_named(tmp_path: Path, mode: str) -> None:
     assert "\n".join(outcome.own_errors) in killed_rank_lines()
     # mpirun ends the others by SIGTERM. A learner that waits for nobody has the time to keep its whole rounds.
     record = tmp_path / "record.json"
-    assert not record.exists() or ("free-running" in mode and read_json(record)["interrupted"])
+    assert not record.exists() or ("async" in mode and read_json(record)["interrupted"])
 
 
 @pytest.mark.parametrize("mode", RANKED)

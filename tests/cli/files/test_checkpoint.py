@@ -138,7 +138,7 @@ ADDED = "processes --workers 2 --agreement all-reduce"
     ("--replay prioritised --anneal-importance true --shards 2", "threads --workers 2", ADDED),
     ("--replay prioritised --first-priority actor --shards 2", ADDED, "serial"),
     ("--replay prioritised --first-priority error", "threads --workers 2 --agreement server --agree-every 2", ""),
-    ("--replay newest", "mpi --workers 2 --inference learner", "threads --workers 2 --schedule lock-step"),
+    ("--replay newest", "mpi --workers 2 --inference learner", "threads --workers 2 --schedule sync"),
 ])  # fmt: skip
 def test_a_replay_goes_on(tmp_path: Path, replay: str, written: str, resumed: str) -> None:
     options = [DQN, replay]

@@ -66,9 +66,9 @@ def test_it_repeats_the_final_evaluation(tmp_path: Path, trained: tuple[Path, di
     "mode",
     [
         "threads --agreement gossip",
-        "processes --agreement gossip --schedule free-running",
-        "threads --agreement server --schedule free-running",
-        "mpi --agreement gossip --schedule free-running",
+        "processes --agreement gossip --schedule async",
+        "threads --agreement server --schedule async",
+        "mpi --agreement gossip --schedule async",
     ],
 )
 def test_a_run_that_is_cut_ends_in_one_policy(tmp_path: Path, mode: str) -> None:

@@ -22,7 +22,7 @@ def without_episodes(file: Path, *lost: str) -> None:
     checkpoint_file.write(file, kept)
 
 
-FREE = "--workers 1 --schedule free-running"
+FREE = "--workers 1 --schedule async"
 
 
 @pytest.mark.parametrize(("rule", "free"), [
@@ -72,7 +72,7 @@ def test_free_learners_with_averages_of_their_own_go_on_without_them(tmp_path: P
     "--algorithm a2c --collect mpi --agreement server",
 ])  # fmt: skip
 def test_free_learners_on_their_own_count_on(tmp_path: Path, free: str) -> None:
-    options = f"--env CartPole-v1 {free} {ROUNDS} --workers 2 --schedule free-running"
+    options = f"--env CartPole-v1 {free} {ROUNDS} --workers 2 --schedule async"
     file, _ = kept_after(tmp_path, 12, options)
     again = train(tmp_path, options, f"--resume {file}")
     assert again["counts"]["rounds"] == len(again["curve"]) == 15
@@ -85,7 +85,7 @@ def test_free_learners_on_their_own_count_on(tmp_path: Path, free: str) -> None:
 
 @pytest.mark.parametrize("free", ["--algorithm vtrace", "--algorithm a2c --agreement hogwild", DQN_RULE])
 def test_free_running_workers_count_on(tmp_path: Path, free: str) -> None:
-    options = f"--env CartPole-v1 {free} {ROUNDS} --collect processes --workers 2 --schedule free-running"
+    options = f"--env CartPole-v1 {free} {ROUNDS} --collect processes --workers 2 --schedule async"
     file, _ = kept_after(tmp_path, 12, options)
     last = tmp_path / "last.checkpoint"
     again = train(tmp_path, options, f"--resume {file} --checkpoint {last} --checkpoint-every 20")
@@ -106,13 +106,13 @@ def test_the_step_size_of_free_workers_is_annealed_over_the_whole_run(tmp_path: 
     """However many they are: what is learned after the checkpoint moves the parameters. Free workers may be 8 rounds ahead of
     it, not 19."""
     options = f"--env CartPole-v1 {free} --anneal-learning-rate true --rounds 40"
-    file, learned = kept_after(tmp_path, 21, options, "--collect threads --workers 4 --schedule free-running")
+    file, learned = kept_after(tmp_path, 21, options, "--collect threads --workers 4 --schedule async")
     kept = checkpoint_file.read(file).items["parameters"]
     assert checkpoint_file.digest_of(kept) != learned["parameters_digest"]
 
 
 def test_a_checkpoint_has_the_averages_of_every_worker_that_has_its_own(tmp_path: Path) -> None:
-    options = f"--env CartPole-v1 --algorithm a2c {ROUNDS} --collect threads --workers 2 --schedule free-running"
+    options = f"--env CartPole-v1 --algorithm a2c {ROUNDS} --collect threads --workers 2 --schedule async"
     counts = []
     for sharing in ("shared", "per-worker"):
         file, _ = kept_after(tmp_path, 12, options, f"--agreement hogwild --averages {sharing}")

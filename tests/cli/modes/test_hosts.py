@@ -77,7 +77,7 @@ def test_weights_take_as_long_as_the_link_needs_for_them(tmp_path: Path) -> None
 
 
 @pytest.mark.parametrize(
-    ("broadcast", "schedule", "copies"), [("ranks", "lock-step", 2), ("hosts", "lock-step", 1), ("hosts", "pipelined", 1)]
+    ("broadcast", "schedule", "copies"), [("ranks", "sync", 2), ("hosts", "sync", 1), ("hosts", "pipelined", 1)]
 )
 def test_weights_cross_the_link_once_a_rank_or_once_a_host(tmp_path: Path, broadcast: str, schedule: str, copies: int) -> None:
     """Two of four ranks are on the other host. The link is so slow that one which did not wait for its host's copy would act

@@ -270,9 +270,9 @@ def test_warm_up_rounds_train_like_counted_ones(tmp_path: Path, mode: str, annea
 
 def test_workers_that_get_no_weights_act_with_the_first_ones(tmp_path: Path) -> None:
     options = "--algorithm dqn --env CartPole-v1 --rounds 12 --publish-weights false --epsilon-end 0 --epsilon-steps 0"
-    modes = ("serial", "processes --workers 3", "threads --workers 1 --schedule free-running",
-             "processes --workers 1 --schedule free-running --queue-depth 4",
-             "mpi --workers 1 --schedule free-running --queue-depth 4")
+    modes = ("serial", "processes --workers 3", "threads --workers 1 --schedule async",
+             "processes --workers 1 --schedule async --queue-depth 4",
+             "mpi --workers 1 --schedule async --queue-depth 4")
     records = [train(tmp_path, options, f"--collect {mode}") for mode in modes]
     assert len({record["parameters_digest"] for record in records}) == 1
     assert all(record["counts"]["updates"] > 0 for record in records)

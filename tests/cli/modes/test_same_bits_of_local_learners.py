@@ -19,7 +19,7 @@ from program import ROUNDS_OF_19, digest, serial_digest, train
     "--algorithm ppo --preset tuned",
 ])
 def test_a_worker_alone_on_shared_parameters_equals_serial(tmp_path: Path, options: str, collect: str) -> None:
-    mode = f"--collect {collect} --schedule free-running --agreement hogwild --warmup-rounds 1"
+    mode = f"--collect {collect} --schedule async --agreement hogwild --warmup-rounds 1"
     evaluated = "--evaluate-every 2 --evaluation-episodes 3 --final-episodes 3"
     serial = options.replace(" --averages per-worker", "")
     alone = train(tmp_path, options, ROUNDS_OF_19, evaluated, mode)
@@ -77,7 +77,7 @@ def test_a_worker_alone_in_a_gossip_equals_serial(tmp_path: Path, options: str, 
 ])
 def test_a_worker_alone_without_neighbours_equals_serial(tmp_path: Path, options: str, mode: str) -> None:
     evaluated = "--evaluate-every 2 --evaluation-episodes 3 --final-episodes 3 --warmup-rounds 1"
-    alone = train(tmp_path, options, ROUNDS_OF_19, evaluated, f"--collect {mode} --schedule free-running --agreement gossip")
+    alone = train(tmp_path, options, ROUNDS_OF_19, evaluated, f"--collect {mode} --schedule async --agreement gossip")
     expected = train(tmp_path, options, ROUNDS_OF_19, evaluated)
     for part in ("parameters_digest", "counts", "final_evaluation"):
         assert alone[part] == expected[part]
@@ -99,7 +99,7 @@ def test_a_worker_alone_without_neighbours_equals_serial(tmp_path: Path, options
 ])
 def test_a_worker_alone_at_a_free_running_server_equals_serial(tmp_path: Path, options: str, mode: str) -> None:
     evaluated = "--evaluate-every 2 --evaluation-episodes 3 --final-episodes 3 --warmup-rounds 1"
-    alone = train(tmp_path, options, ROUNDS_OF_19, evaluated, f"--collect {mode} --schedule free-running --agreement server")
+    alone = train(tmp_path, options, ROUNDS_OF_19, evaluated, f"--collect {mode} --schedule async --agreement server")
     expected = train(tmp_path, options, ROUNDS_OF_19, evaluated)
     assert alone["parameters_digest"] == expected["parameters_digest"]
     for part in ("counts", "final_evaluation", "staleness"):
@@ -110,7 +110,7 @@ def test_a_worker_alone_at_a_free_running_server_equals_serial(tmp_path: Path, o
 
 def test_a_free_running_server_merges_as_it_is_told(tmp_path: Path) -> None:
     """One worker alone, whose merges have an order."""
-    common = ("--algorithm a2c --preset paper", ROUNDS_OF_19, "--schedule free-running --agreement server")
+    common = ("--algorithm a2c --preset paper", ROUNDS_OF_19, "--schedule async --agreement server")
     digests = [
         {digest(tmp_path, *common, f"--collect {mode}", merging) for mode in ("threads", "processes", "mpi")}
         for merging in ("--merge-rate 1", "--merge-rate 0.5", "--merge-rate 0.5 --refresh-after-merge false")

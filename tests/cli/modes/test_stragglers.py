@@ -43,7 +43,7 @@ def test_a_slow_worker_holds_back_lock_step_rounds(tmp_path: Path, mode: str, sl
 def test_a_slow_worker_that_runs_freely_does_not_hold_the_others_back(tmp_path: Path, collect: str, agreement: str) -> None:
     record = train(
         tmp_path,
-        f"--algorithm a2c --collect {collect} --workers 2 --schedule free-running --agreement {agreement} --rounds 12",
+        f"--algorithm a2c --collect {collect} --workers 2 --schedule async --agreement {agreement} --rounds 12",
         f"{COST} --slow-worker 1:50",
     )
     # In synchronous rounds every worker takes half of the steps.

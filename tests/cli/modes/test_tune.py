@@ -203,7 +203,7 @@ def test_a_killed_trial_loses_only_itself_and_is_run_again_on_resume(tmp_path: P
 
 
 # Runs that cannot be kept.
-NOT_KEPT = 'collect = "threads"\nworkers = 2\nschedule = "free-running"\nagreement = "server"\n'
+NOT_KEPT = 'collect = "threads"\nworkers = 2\nschedule = "async"\nagreement = "server"\n'
 RUNGS, WAITING = "rounds = 2\nfirst_rounds = 1\nreduction = 2", 'step_cost = "wait:2.5ms"\n'
 
 

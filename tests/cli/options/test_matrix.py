@@ -15,6 +15,8 @@ from accounting_check import check_accounting
 from program import PRL, ROOT, expect_usage_error, run, small, train
 from record_schema import faults_of
 
+from prl.modes import option_value
+
 PARTS = ("algorithm", "collect", "inference", "agreement", "schedule")
 LIST: dict[str, Any] = json.loads(subprocess.run([PRL, "list", "--json"], capture_output=True, check=True).stdout)
 
@@ -25,7 +27,7 @@ def name_of(cell: dict[str, Any]) -> str:
 
 def options_of(cell: dict[str, Any]) -> str:
     workers = 1 if cell["collect"] in ("serial", "gpu") else 2
-    parts = " ".join(f"--{part} {cell[part]}" for part in PARTS)
+    parts = " ".join(f"--{part} {option_value(cell[part])}" for part in PARTS)
     # The kernels know layers of 64 units, and run on the processor where there is no GPU.
     gpu = " --gpu-kernels host --hidden 64,64 --sde false" if cell["collect"] == "gpu" else ""
     world = " --env simple_spread_v4 --minibatch 64" if cell["algorithm"] in ("ippo", "mappo") and not gpu else ""
@@ -124,10 +126,9 @@ def test_a_gpu_is_named_or_its_absence_explained(tmp_path: Path) -> None:
 
 def test_people_see_the_same(tmp_path: Path) -> None:
     text = run(["list", "--reasons"], tmp_path).output
-    standard = {"lock-step": "sync", "free-running": "async"}  # the JSON keeps the released values
     lines = {tuple(line.split()[:6]): line for line in text.splitlines()}
     for cell in LIST["cells"]:
-        words = ["+" if cell["available"] else "-", *(standard.get(cell[part], cell[part]) for part in PARTS)]
+        words = ["+" if cell["available"] else "-", *(option_value(cell[part]) for part in PARTS)]
         assert cell["reason"] in lines[tuple(words)]
     text = run(["list"], tmp_path).output
     for named in (*LIST["environments"], *LIST["presets"], *LIST["known_names"]):

@@ -8,7 +8,7 @@ from program import PRL, ROOT, digest, read_json, run, serial_digest, train
 from record_schema import SCHEMA
 
 from prl.advice.candidates import Candidate
-from prl.modes import FORMS, PLACES
+from prl.modes import FORMS, PLACES, option_value
 from prl.options import given
 from prl.study.machine.build import describe_build
 from prl.study.planning.profile import load_profile
@@ -46,7 +46,7 @@ UNUSUAL_VALUES = {
 
 
 def options_of(mode):
-    return "--collect processes --workers 2 " + " ".join(f"--{choice} {mode[choice]}" for choice in CHOICES)
+    return "--collect processes --workers 2 " + " ".join(f"--{choice} {option_value(mode[choice])}" for choice in CHOICES)
 
 
 @pytest.mark.parametrize("mode", IN_PROCESSES, ids=lambda mode: mode["name"])
@@ -70,7 +70,7 @@ def test_a_checkpoint_loses_what_the_table_says(tmp_path, mode):
 
 def stop_before_training(folder, mode, collect, flag, value):
     """The record's folder is missing, so a command that passes validation stops there and starts no worker."""
-    choices = [f"--{choice}={mode[choice]}" for choice in CHOICES]
+    choices = [f"--{choice}={option_value(mode[choice])}" for choice in CHOICES]
     workers = 1 if collect in ("serial", "gpu") else 2
     arguments = f"train --hidden 64,64 --collect {collect} --workers {workers} {flag} {value}".split()
     if collect == "gpu" and flag != "--gpu-kernels":
@@ -106,7 +106,7 @@ def test_the_schema_and_the_report_know_the_type_of_every_option():
 
 @pytest.mark.parametrize("choice", ["collect", *CHOICES])
 def test_a_study_file_may_name_every_listed_mode(choice):
-    for value in {cell[choice] for cell in LISTED["cells"]}:
+    for value in {option_value(cell[choice]) for cell in LISTED["cells"]}:
         text = f'[groups.speed.cells]\nonly = {{ {choice} = "{value}", steps = 800 }}'
         load_study(ROOT / "mine.toml", source=text).check(load_profile("smoke"), describe_build(PRL))
 
@@ -114,8 +114,8 @@ def test_a_study_file_may_name_every_listed_mode(choice):
 def test_advice_tries_only_listed_modes_and_calls_no_other_exact():
     for form in FORMS:
         chosen = given(form.options.split())
-        wanted = [chosen.get(f"--{choice}", LISTED["mode_options"][choice]) for choice in CHOICES]
-        (mode,) = [mode for mode in LISTED["modes"] if [mode[choice] for choice in CHOICES] == wanted]
+        wanted = [chosen.get(f"--{choice}", option_value(LISTED["mode_options"][choice])) for choice in CHOICES]
+        (mode,) = [mode for mode in LISTED["modes"] if [option_value(mode[choice]) for choice in CHOICES] == wanted]
         for place in PLACES:
             assert mode["collect"][place]["exact"] or not Candidate(place, 2, form).exact
 

@@ -15,7 +15,7 @@ def record(folder, *words):
 
 
 SHORT = ["--algorithm=a2c", "--steps=160"]
-ASYNCHRONOUS = "--env=CartPole-v1 --collect=threads --workers=2 --schedule=free-running"
+ASYNCHRONOUS = "--env=CartPole-v1 --collect=threads --workers=2 --schedule=async"
 FORMS = [
     ({"steps": "1e3"}, "--steps=1000"),
     ({"steps": "0.8K", "seed": "1.8446744073709551615e19"}, "--steps=800 --seed=18446744073709551615"),
@@ -30,7 +30,7 @@ FORMS = [
     ),
     ({"step-cost": "Wait:1 us"}, "--step-cost=wait:1us"),
     *(({"hidden": form}, "--hidden=8,4,2") for form in ("8x4x2", "[8, 4, 2]", "(8,4,2,)", "8 4 2")),
-    ({"collect": "Threads", "schedule": "async"}, "--collect=threads --schedule=free-running"),
+    ({"collect": "Threads", "schedule": "Asynchronous"}, "--collect=threads --schedule=async"),
     ({"algorithm": "A3C"}, f"{ASYNCHRONOUS} --preset=default --agreement=hogwild"),
     ({"algorithm": "impala", "workers": "1"}, f"{ASYNCHRONOUS} --preset=default --algorithm=vtrace --workers=1"),
     ({"algorithm": "Ape-X", "replay": "prioritized"}, f"{ASYNCHRONOUS} --preset=apex-default --algorithm=dqn"),

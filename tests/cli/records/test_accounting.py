@@ -8,6 +8,8 @@ from accounting_check import check_accounting, seconds_of
 from program import ENVIRONMENTS, PRL, ROUND_STEPS, SMALL, run, train
 from record_schema import faults_of
 
+from prl.modes import option_value
+
 MODE_PARTS = ("collect", "inference", "agreement", "schedule")
 CELLS = json.loads(subprocess.check_output([PRL, "list", "--json"]))["cells"]
 # The first algorithm of each mode. test_matrix.py checks the accounts of the other algorithms.
@@ -34,7 +36,7 @@ class SlowResets(gymnasium.Wrapper):
 @pytest.mark.parametrize("mode", MODES)
 def test_every_mode_accounts_for_its_window(tmp_path, mode):
     cell = MODES[mode]
-    options = [f"--{part} {cell[part]}" for part in ("algorithm", *MODE_PARTS)]
+    options = [f"--{part} {option_value(cell[part])}" for part in ("algorithm", *MODE_PARTS)]
     workers = 1 if cell["collect"] in ("serial", "gpu") else 2
     if cell["collect"] == "gpu":
         options.append("--gpu-kernels host --hidden 64,64")

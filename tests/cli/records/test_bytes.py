@@ -98,7 +98,7 @@ def test_bytes_of_trajectories_with_observations_at_cuts(tmp_path: Path, steps: 
         ("--replay uniform --first-priority actor", 0),
     ],
 )
-@pytest.mark.parametrize("schedule", ["lock-step", "free-running"])
+@pytest.mark.parametrize("schedule", ["sync", "async"])
 def test_bytes_of_trajectories_with_action_values(
     tmp_path: Path, schedule: str, options: str, action_values: int
 ) -> None:
@@ -109,8 +109,8 @@ def test_bytes_of_trajectories_with_action_values(
     )
     block = block_bytes("CartPole-v1", ROUND_STEPS // ENVIRONMENTS, 2, action_values)
     # Free-running workers are all apart from the learner.
-    sent = 3 * ENVIRONMENTS * block // (1 if schedule == "free-running" else 2)
-    assert counted(record, "trajectories") == (sent, 6 if schedule == "free-running" else 3)
+    sent = 3 * ENVIRONMENTS * block // (1 if schedule == "async" else 2)
+    assert counted(record, "trajectories") == (sent, 6 if schedule == "async" else 3)
 
 
 @pytest.mark.parametrize(("collect", "workers"), [("threads", 2), ("processes", 4), ("mpi", 2), ("mpi --spawn-actors true", 2)])
@@ -120,7 +120,7 @@ def test_bytes_of_actors_that_run_freely(tmp_path: Path, collect: str, workers: 
     rounds = 4
     record = train(
         tmp_path,
-        f"--algorithm a2c --collect {collect} --workers {workers} --schedule free-running",
+        f"--algorithm a2c --collect {collect} --workers {workers} --schedule async",
         f"--warmup-rounds 1 --rounds {rounds}",
     )
     segments = rounds * workers
@@ -246,7 +246,7 @@ def test_bytes_of_a_gossip(tmp_path: Path, collect: str, workers: int, graph: st
 @pytest.mark.parametrize("refresh", ["true", "false"])
 def test_bytes_and_lags_of_merges(tmp_path: Path, collect: str, workers: int, refresh: str) -> None:
     """A merge a segment: a worker's parameters to the server, and the server's back, also where a worker keeps its own."""
-    mode = f"--collect {collect} --workers {workers} --agreement server --schedule free-running"
+    mode = f"--collect {collect} --workers {workers} --agreement server --schedule async"
     record = train(tmp_path, mode, f"--algorithm a2c --env CartPole-v1 --rounds 12 --refresh-after-merge {refresh}")
     merges = 12 * workers
     messages = 2 * merges
@@ -260,7 +260,7 @@ def test_bytes_and_lags_of_merges(tmp_path: Path, collect: str, workers: int, re
 
 @pytest.mark.parametrize("collect", ["threads", "processes", "mpi"])
 def test_bytes_of_merges_after_every_third_segment(tmp_path: Path, collect: str) -> None:
-    mode = f"--collect {collect} --agreement server --schedule free-running --agree-every 3"
+    mode = f"--collect {collect} --agreement server --schedule async --agree-every 3"
     record = train(tmp_path, mode, "--algorithm a2c --env CartPole-v1 --rounds 12")
     messages = 2 * 12 // 3
     assert counted(record, "weights") == (messages * 4 * record["counts"]["parameters"], messages)
@@ -270,7 +270,7 @@ def test_bytes_of_merges_after_every_third_segment(tmp_path: Path, collect: str)
 @pytest.mark.parametrize("every", [1, 3])
 def test_bytes_and_lags_of_pairs(tmp_path: Path, collect: str, workers: int, graph: str, every: int) -> None:
     """Averages with a neighbour after a worker's every K-th segment: its copy there, the neighbour's back."""
-    mode = f"--collect {collect} --workers {workers} --agreement gossip --graph {graph} --schedule free-running"
+    mode = f"--collect {collect} --workers {workers} --agreement gossip --graph {graph} --schedule async"
     record = train(tmp_path, mode, f"--algorithm a2c --env CartPole-v1 --rounds 12 --evaluate-every 5 --agree-every {every}")
     segments = 12 * workers
     assert record["counts"]["updates"] == segments
@@ -296,7 +296,7 @@ def test_workers_on_shared_parameters_count_rounds_copies_and_steps(
     rounds = 12
     record = train(
         tmp_path,
-        f"--algorithm {rule} --collect {collect} --workers {workers} --schedule free-running --agreement hogwild",
+        f"--algorithm {rule} --collect {collect} --workers {workers} --schedule async --agreement hogwild",
         f"--env CartPole-v1 --steps {rounds * ROUND_STEPS} --warmup-rounds 3 --step-cost wait:20us",
     )
     counts, bytes_of_parameters = record["counts"], 4 * record["counts"]["parameters"]

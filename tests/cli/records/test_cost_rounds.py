@@ -58,7 +58,7 @@ def test_steps_of_the_busiest_worker_are_the_longest_share_of_whole_episodes(tmp
 
 
 def test_workers_that_run_freely_have_no_common_rounds(tmp_path: Path) -> None:
-    free = "--algorithm vtrace --collect threads --workers 2 --schedule free-running"
+    free = "--algorithm vtrace --collect threads --workers 2 --schedule async"
     outcome = run(["train", *SMALL_ROUND, *free.split(), *"--step-cost wait:4ms --cost-rounds 1".split()], tmp_path)
     assert outcome.status == 2
     assert "--cost-rounds is for --schedule sync" in outcome.own_errors[0]

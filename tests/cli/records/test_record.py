@@ -59,7 +59,7 @@ def test_seconds_fit_each_other(tmp_path: Path, collect: str) -> None:
 def test_overlap_is_of_learning_while_the_next_round_is_collected(tmp_path: Path) -> None:
     options = f"--collect threads --workers 2 --steps {4 * ROUND_STEPS} --step-cost wait:50us --epochs 20"
     pipelined, lock_step = (
-        train(tmp_path, options, f"--schedule {schedule}")["seconds"]["rounds"] for schedule in ("pipelined", "lock-step")
+        train(tmp_path, options, f"--schedule {schedule}")["seconds"]["rounds"] for schedule in ("pipelined", "sync")
     )
     assert all(0 <= one["overlap"] <= one["learn"] for one in pipelined)
     assert max(one["overlap"] for one in pipelined) > 0

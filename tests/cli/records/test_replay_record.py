@@ -23,9 +23,9 @@ def environments_that_came(record: dict[str, Any]) -> int:
     [
         ("serial", 1),
         ("processes --workers 2 --agreement none", 2),
-        ("threads --workers 2 --schedule free-running", 1),
-        ("processes --workers 4 --schedule free-running --queue-depth 3", 1),
-        ("threads --workers 2 --schedule free-running", 2),
+        ("threads --workers 2 --schedule async", 1),
+        ("processes --workers 4 --schedule async --queue-depth 3", 1),
+        ("threads --workers 2 --schedule async", 2),
     ],
 )
 def test_replay_counts_follow_the_steps(tmp_path: Path, mode: str, shards: int) -> None:
@@ -58,7 +58,7 @@ def test_replay_counts_of_split_gradients_are_those_of_all_shards(tmp_path: Path
 
 def test_a_replay_smaller_than_a_batch_waits(tmp_path: Path) -> None:
     options = "--algorithm dqn --env MountainCar-v0 --n-step 1 --rounds 2 --batch 600 --collect threads --workers 2"
-    for schedule in ("lock-step", "free-running"):
+    for schedule in ("sync", "async"):
         record = train(tmp_path, options, f"--schedule {schedule}")
         assert (record["counts"]["updates"], record["replay"]["sampled"]) == (0, 0)
         assert record["replay"]["samples_per_insert"] == 0

@@ -9,12 +9,13 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from prl.modes import option_value
 
 SCHEMA_VERSION = 1
 # This exceeds the time limits of the questions about the GPU (runner/cli/gpu_survey.cpp).
 _LIST_SECONDS = 270
 # What `prl train` takes where an option is not given: the coordinates of the matrix.
-_DEFAULTS = {"collect": "serial", "inference": "workers", "agreement": "none", "schedule": "lock-step"}
+_DEFAULTS = {"collect": "serial", "inference": "workers", "agreement": "none", "schedule": "sync"}
 # A training loads LibTorch only with one of these words. The last three name files, which may hold the others.
 _MAY_LOAD_LIBTORCH = {"--device", "--backpropagation", "gpu", "--config", "--zoo", "--resume"}
 
@@ -76,6 +77,12 @@ class Build:
             identity["libraries"] = identity["libraries"] | {"libtorch": ""}
         return identity
 
+    def _cells_with(self, options: dict[str, str]) -> list[dict[str, Any]]:
+        def has_options(cell: dict[str, Any]) -> bool:
+            return all(option_value(cell.get(key, value)) == value for key, value in options.items())
+
+        return list(filter(has_options, self.cells))
+
     def reason_unavailable(self, collect: str, inference: str, agreement: str) -> str:
         """Why the runner refuses this cell of its matrix, or lacks its device; empty if it does not, or does not say."""
         if collect == "gpu" and self.gpu_reason:
@@ -85,10 +92,10 @@ class Build:
             "collect": collect,
             "inference": inference,
             "agreement": agreement,
-            "schedule": "lock-step",
+            "schedule": "sync",
         }
-        for cell in self.cells:
-            if all(cell.get(key, value) == value for key, value in wanted.items()) and not cell["available"]:
+        for cell in self._cells_with(wanted):
+            if not cell["available"]:
                 return str(cell.get("reason") or "the runner has no such mode")
         return ""
 
@@ -99,7 +106,7 @@ class Build:
         algorithm = options.get("algorithm", "ppo")
         of_rule = [cell for cell in self.cells if cell.get("algorithm") == algorithm]
         wanted = {"algorithm": algorithm, **{key: options.get(key, value) for key, value in _DEFAULTS.items()}}
-        cells = [cell for cell in self.cells if all(cell.get(key, value) == value for key, value in wanted.items())]
+        cells = self._cells_with(wanted)
         if of_rule and not cells:
             return "the runner has no such mode"
         return next((str(cell["reason"]) for cell in cells if not cell["available"]), "")

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import fields
 from typing import Any
 
-from prl.modes import LAG_CORRECTION, MODES, TABULAR, takes_lag_correction
+from prl.modes import LAG_CORRECTION, MODES, TABULAR, option_value, takes_lag_correction
 from prl.options import name_of
 from prl.records import COMMAND
 from prl.study.command.cell import PROGRAM, command_options
@@ -245,7 +245,7 @@ def check_modes(cell: Configuration, build: Build) -> None:
         keys.append("agreement")
     for key in keys:
         if cell.option(key) and "{" not in cell.option(key):
-            known = {mode[key] for mode in build.cells} | ({"sync", "async"} if key == "schedule" else set())
+            known = {option_value(mode[key]) for mode in build.cells}
             check_names(f"{place_of(cell)}: {key}", "value", [cell.option(key)], known)
 
 

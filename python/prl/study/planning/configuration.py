@@ -111,8 +111,8 @@ class Configuration:
         """The ranks of an MPI run. An asynchronous learner or server has ranks beside the workers."""
         schedule, agreement = self.option("schedule"), self.option("agreement", "none")
         if not schedule and self.option("algorithm").lower() in ("impala", "ape-x"):
-            schedule = "free-running"
-        if schedule != "free-running":
+            schedule = "async"
+        if schedule != "async":
             return self.workers
         return self.workers + {"none": 1, "server": int(self.option("server-shards", "1"))}.get(agreement, 0)
 

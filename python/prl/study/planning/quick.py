@@ -85,7 +85,7 @@ def is_in_curve(cell_name: str) -> bool:
 def _with_curve_counts(cell: Configuration, cores: int) -> Configuration:
     """Sets the worker counts to powers of two, and adds the core count if the mode can divide work unevenly."""
     counts = {count for count in GRID_WORKERS if count <= grid_workers(cores)}
-    if not cell.option("agreement") and cell.option("schedule") != "free-running":
+    if not cell.option("agreement") and cell.option("schedule") != "async":
         counts.add(min(cores, GRID_WORKERS[-1]))
     return replace(cell, worker_counts=tuple(sorted(counts)))
 

@@ -81,7 +81,7 @@ def _is_serial(cell: Configuration) -> bool:
     defaults = {"collect": "serial", "learner-threads": "1", "threads-per-worker": "1"}
     if cell.option("workers") == "auto":
         return False
-    if "{workers}" in cell.name or cell.option("schedule", "sync") not in ("sync", "lock-step"):
+    if "{workers}" in cell.name or cell.option("schedule", "sync") != "sync":
         return False
     return _workers(cell) == 1 and all(cell.option(key, value) == value for key, value in defaults.items())
 

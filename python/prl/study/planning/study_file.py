@@ -8,10 +8,10 @@ import json
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from prl.modes import option_value
 from prl.study.planning.configuration import LENGTHS, REPEATED, REPEATED_OPTIONS, whole_number
 
 Table = Mapping[str, Any]
-_SCHEDULES = {"sync": "lock-step", "async": "free-running"}
 _SYNONYMS = dict.fromkeys(("seeds", "n_seeds", "num_seeds", "runs", "repeats", "launches"), "replicates")
 _SYNONYMS |= dict.fromkeys(("place", "position"), "order")
 
@@ -80,5 +80,5 @@ def option_text(key: str, value: Any) -> str:
             raise ValueError(f"the option '{key}' cannot be {value!r}: give a whole number, like 100000 or \"100k\"")
         return str(number)
     if key == "schedule":
-        return _SCHEDULES.get(text, text)
+        return option_value(text)  # a study file in a results folder may have the word of its records
     return text

@@ -22,6 +22,7 @@ from prl.modes import (
     SYNCHRONOUS,
     Form,
     form_options,
+    option_value,
 )
 from prl.options import given
 from prl.records import Record
@@ -31,13 +32,13 @@ from prl.study.problem.study_text import Options, options_of, words_of
 # Each of these forms is tried in one place only.
 RARER_FORMS = {
     Form("central-inference", "--inference learner", "the learner chooses all actions"): "processes",
-    Form("hogwild", "--agreement hogwild --schedule free-running", "learners share parameters"): "threads",
+    Form("hogwild", "--agreement hogwild --schedule async", "learners share parameters"): "threads",
     Form("server", "--agreement server", "a server averages the learners' parameters"): "mpi",
     Form("gossip", "--agreement gossip", "neighbours average their parameters"): "mpi",
 }
 GPU_LEARNER = Form("gpu-learner", "--device cuda", "the workers collect on the CPU, and the learner is on the GPU")
 _NOT_TRIED = ("server, async", "gossip, async")
-_USUAL = {"inference": "workers", "agreement": "none", "schedule": "lock-step"}
+_USUAL = {"inference": "workers", "agreement": "none", "schedule": "sync"}
 _MPI_START_SECONDS = 0.5
 # Each worker may start an interpreter. The summary of --workers auto has the same limit (rollout_hints.cpp).
 _MOST_BLOCKING_WORKERS = 32
@@ -107,7 +108,7 @@ class Mode:
 
     @property
     def asynchronous(self) -> bool:
-        return self.options.get("schedule") == "free-running"
+        return self.options.get("schedule") == "async"
 
     def seconds(self, workload: Workload, rounds: float) -> float:
         """A cautious guess at a launch's seconds: W workers speed up what they share by the square root of W."""
@@ -178,7 +179,8 @@ def _rarer_forms(listed: Sequence[Record]) -> dict[Form, str]:
     known = {form.options: form for form in (*common, *RARER_FORMS)}
     rarer = {}
     for mode in listed:
-        options = " ".join(f"--{choice} {mode[choice]}" for choice, usual in _USUAL.items() if mode[choice] != usual)
+        values = {choice: option_value(mode[choice]) for choice in _USUAL}
+        options = " ".join(f"--{choice} {value}" for choice, value in values.items() if value != _USUAL[choice])
         form = known.get(options, Form(re.sub(r"\W+", "-", mode["name"]), options, mode["name"]))
         places = [place for place in PLACES if place in mode["collect"]]
         if places and form not in common and mode["name"] not in _NOT_TRIED:

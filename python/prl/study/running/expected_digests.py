@@ -48,8 +48,8 @@ def _options(arguments: Sequence[str]) -> dict[str, str]:
 def serial_equivalent(arguments: Sequence[str]) -> str:
     """The options of the serial run that ends with the same parameters, or '' if there is none."""
     options = _options(arguments)
-    schedule = options.pop("schedule", "lock-step")
-    if schedule == "free-running" or options.get("device", "cpu") != "cpu":
+    schedule = options.pop("schedule", "sync")
+    if schedule == "async" or options.get("device", "cpu") != "cpu":
         return ""
     if schedule == "pipelined":
         options["lag"] = "1"
@@ -69,7 +69,7 @@ def serial_equivalent(arguments: Sequence[str]) -> str:
 def _repeating_options(arguments: Sequence[str]) -> str:
     """The options under which a run's digest is stored, or '' if its result is not fixed."""
     options = _options(arguments)
-    is_synchronous = options.get("schedule", "lock-step") == "lock-step" and options.get("device", "cpu") == "cpu"
+    is_synchronous = options.get("schedule", "sync") == "sync" and options.get("device", "cpu") == "cpu"
     has_own_result = is_synchronous and not serial_equivalent(arguments)
     if has_own_result or options.get("order") == "round-robin":
         return " ".join(f"--{name} {value}" for name, value in sorted(options.items()) if name != "final-episodes")

@@ -37,7 +37,7 @@ def _tasks() -> dict[str, Any]:
 def _evaluation_of(options: Mapping[str, str], of_serial_run: str) -> str:
     """The options that evaluate a row after the same steps as the serial run, or '' if its rounds are too long."""
     words = of_serial_run.split()
-    if options.get("schedule") == "free-running" and options["algorithm"] == "ppo":
+    if options.get("schedule") == "async" and options["algorithm"] == "ppo":
         # Each worker adds one of the serial run's batches to a round.
         place = words.index("--evaluate-every") + 1
         rounds, remainder = divmod(int(words[place]), int(options["workers"]))
@@ -86,7 +86,7 @@ def _train_seeds(build: Build, options: str, task: Mapping[str, Any]) -> dict[st
         return int(steps) if math.isfinite(steps) else None
 
     # Other runs beside an asynchronous one would change its policy lag.
-    at_once = 1 if "free-running" in options else build.real_cores
+    at_once = 1 if "--schedule async" in options else build.real_cores
     with ThreadPoolExecutor(at_once) as pool:
         steps = list(pool.map(steps_of, range(_FIRST_SEED, _FIRST_SEED + task["seeds"])))
     return {
@@ -105,7 +105,7 @@ def store_steps(build: Build) -> None:
     wanted = {options: _tasks()[cell["group"]] for cell in cells if (options := _training_of(cell))}
     trainings = {options: entry for options, entry in _read_trainings().items() if options in wanted}
     # The asynchronous trainings come last, since only they need an idle machine.
-    for options in sorted(wanted, key=lambda options: "free-running" in options):
+    for options in sorted(wanted, key=lambda options: "--schedule async" in options):
         task = wanted[options]
         if len(trainings.get(options, {}).get("steps", ())) != task["seeds"]:
             print(f"training {task['seeds']} seeds of: prl train {options}", flush=True)
