@@ -9,8 +9,8 @@ import sys
 from collections.abc import Callable
 from typing import NoReturn
 
+from prl.errors import Error
 from prl.launcher import stop_by_signals
-from prl.own_files import ForeignFileError
 
 
 def end_with(name: str, main: Callable[[], int], refusals: tuple[type[Exception], ...], kept: str) -> NoReturn:
@@ -19,7 +19,7 @@ def end_with(name: str, main: Callable[[], int], refusals: tuple[type[Exception]
     stop_by_signals()
     try:
         sys.exit(main())
-    except (ForeignFileError, *refusals) as error:
+    except (Error, *refusals) as error:
         print(f"{name}: {error}", file=sys.stderr)
         sys.exit(2)
     except OSError as error:

@@ -6,7 +6,6 @@ Exit status: 0, 1 if a benchmark failed, 2 on bad input, 130 after Ctrl-C.
 from __future__ import annotations
 
 import argparse
-import json
 import subprocess
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -19,6 +18,7 @@ from prl.bench.options import measuring_parser
 from prl.bench.programs import find_benchmarks
 from prl.bench.results import Document
 from prl.bench.running import run_selection
+from prl.input_file import load_json
 from prl.launcher import BenchmarkError
 from prl.own_files import ForeignFileError
 from prl.report.records.archive import unpacked
@@ -61,7 +61,7 @@ def stored(samples: Path) -> Iterator[dict[str, Document]]:
     try:
         with unpacked(samples) as folder:
             files = [folder / name for name in (_PARTS, _ROUNDS)]
-            yield {file.name: json.loads(file.read_bytes()) for file in files if file.exists()}
+            yield {file.name: load_json(file) for file in files if file.is_file()}
     except ForeignFileError:
         raise
     except (ValueError, KeyError, TypeError) as error:

@@ -22,6 +22,7 @@ from benchmarks.compare.groups import GROUPS, measure, measure_by_pass, read_mea
 from benchmarks.compare.setting import Setting
 from benchmarks.compare.time_limit import share_time
 from benchmarks.ending import end_with
+from prl.input_file import read_start
 from prl.launcher import BenchmarkError
 from prl.own_files import check_own
 from prl.report.pages import markdown_text, screen_text
@@ -119,7 +120,7 @@ def main(words: Sequence[str] | None = None) -> int:
     output = arguments.output / "quick" if arguments.quick else arguments.output
     output.mkdir(parents=True, exist_ok=True)
     report = output / "report.md"
-    if report.is_file() and not report.read_bytes().startswith(f"# {_TITLE}\n".encode()):
+    if report.is_file() and not read_start(report).startswith(f"# {_TITLE}\n".encode()):
         check_own(report)
     failures = [] if arguments.report_only else measure_all(arguments, groups, peers, output)
     with unpacked(output) as samples:

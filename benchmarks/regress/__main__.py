@@ -27,8 +27,8 @@ from benchmarks.regress.check import FailedRowsError, Request, check_counts, dec
 from benchmarks.regress.decision import LEAST_ROUNDS
 from benchmarks.regress.intended import parse_acceptance
 from benchmarks.regress.revisions import ROOT, forget_hook_variables
+from prl.errors import Error
 from prl.launcher import BenchmarkError, stop_by_signals
-from prl.own_files import ForeignFileError
 
 GREEN, RED, FAILED, STOPPED = 0, 1, 2, 130
 _LEAST_ROUNDS_AT_ALL = 5
@@ -149,7 +149,7 @@ if __name__ == "__main__":
     except FailedRowsError as error:
         print(f"regress: {error}", file=sys.stderr)
         sys.exit(FAILED)
-    except (BenchmarkError, ForeignFileError) as error:
+    except (BenchmarkError, Error) as error:
         print(f"regress: could not be run: {error}", file=sys.stderr)
         sys.exit(FAILED)
     except OSError as error:

@@ -12,13 +12,13 @@ and processor, so they are in no file and are compared between two builds only.
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
 from benchmarks.regress.loop_counts import MOST_ALLOCATIONS
 from benchmarks.regress.verdicts import FASTER, GONE, NEW, NOT_SLOWER, SLOWER, Finding
+from prl.input_file import load_json
 from prl.launcher import BenchmarkError
 from prl.study.running.freshness import write_json
 
@@ -44,7 +44,7 @@ def read_expected(path: Path | None = None) -> dict[str, int]:
     """From EXPECTED where None. Raises BenchmarkError."""
     path = path or EXPECTED
     try:
-        document = json.loads(path.read_text(encoding="utf-8"))
+        document = load_json(path)
         if document["kind"] != _KIND:
             raise KeyError("kind")
         return {str(name): int(value) for name, value in document["counts"].items()}

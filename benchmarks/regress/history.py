@@ -26,6 +26,7 @@ from pathlib import Path
 from typing import Any
 
 from benchmarks.regress.revisions import ROOT
+from prl.input_file import RESULT, parse_json, read_text
 from prl.launcher import BenchmarkError
 from prl.study.running.freshness import write_whole
 
@@ -44,13 +45,15 @@ def file_of(machine: Mapping[str, Any], folder: Path = FOLDER) -> Path:
 def read_history(path: Path) -> list[dict[str, Any]]:
     """Raises BenchmarkError."""
     try:
-        text = path.read_text(encoding="utf-8")
+        text = read_text(path, RESULT)
     except OSError as error:
         raise BenchmarkError(f"{path}: {error.strerror}; `make regress HISTORY=1` writes it") from error
+    except UnicodeError as error:
+        raise BenchmarkError(f"{path} is no history ({error})") from error
     lines = []
     for number, line in enumerate(text.splitlines(), 1):
         try:
-            entry = json.loads(line)
+            entry = parse_json(line, f"{path}, line {number},")
             if entry["schema_version"] != SCHEMA_VERSION or not entry["medians_seconds"]:
                 raise KeyError("schema_version")
         except (ValueError, KeyError, TypeError) as error:
@@ -62,7 +65,7 @@ def read_history(path: Path) -> list[dict[str, Any]]:
 def append_line(path: Path, entry: Mapping[str, Any]) -> None:
     """Raises BenchmarkError where the file is torn."""
     path.parent.mkdir(parents=True, exist_ok=True)
-    before = path.read_text(encoding="utf-8") if path.exists() else ""
+    before = read_text(path, RESULT) if path.exists() else ""
     if before:
         read_history(path)
     line = json.dumps({"schema_version": SCHEMA_VERSION, **entry}, sort_keys=True)

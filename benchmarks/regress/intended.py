@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 import re
-import tomllib
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -12,6 +11,7 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 
 from benchmarks.regress.verdicts import ACCEPTED
+from prl.input_file import SETTINGS, load_toml
 from prl.launcher import BenchmarkError
 
 FILE = Path("benchmarks/regress/intended.toml")
@@ -43,7 +43,7 @@ def read_intended(source: Path) -> list[Intention]:
     """The entries of the tree at `source`, or none if it is too old to have the file. Raises BenchmarkError."""
     path = source / FILE
     try:
-        document = tomllib.loads(path.read_text(encoding="utf-8"))
+        document = load_toml(path, SETTINGS)
     except FileNotFoundError:
         return []
     except ValueError as error:

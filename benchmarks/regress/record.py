@@ -3,7 +3,6 @@ its base."""
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
@@ -11,6 +10,7 @@ from typing import Any
 
 from benchmarks.regress.intended import Intention
 from benchmarks.regress.verdicts import NOT_RUN, NOT_SLOWER, SAME_CODE, Finding
+from prl.input_file import load_json
 from prl.launcher import BenchmarkError
 from prl.redaction import Redaction, rewritten
 from prl.study.running.freshness import write_json
@@ -60,7 +60,7 @@ def write_record(path: Path, check: Check) -> None:
 def read_record(path: Path) -> dict[str, Any]:
     """Raises BenchmarkError."""
     try:
-        document = json.loads(path.read_text(encoding="utf-8"))
+        document = load_json(path)
     except OSError as error:
         raise BenchmarkError(f"--base {path}: {error.strerror}") from error
     except ValueError as error:

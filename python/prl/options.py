@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-import tomllib
 from collections.abc import Sequence
 from contextlib import suppress
+from pathlib import Path
 from typing import Any
 
+from prl.errors import Error
+from prl.input_file import SETTINGS, load_toml
 from prl.sb3_keywords import KEYWORDS
 
 _OWN_NAMES = {one.name: one.same for one in KEYWORDS if one.same not in ("", one.name)}
@@ -47,12 +49,11 @@ def typed(words: Sequence[str]) -> dict[str, str]:
 
 def _of_config_file(words: Sequence[str]) -> dict[str, Any]:
     if config := typed(words).get("--config"):
-        with suppress(OSError, ValueError, RecursionError), open(config, "rb") as file:
-            # The parser takes quadratic time over a key of very many parts.
-            content = file.read(1 << 20)
-            if content.count(b".") < 2000:
-                table = tomllib.loads(content.decode("utf-8-sig"))
-                return {name_of(f"--{key}".replace("_", "-")): value for key, value in table.items()}
+        with suppress(OSError, ValueError):  # the program says what is wrong with the file
+            if Path(config).is_fifo():
+                raise Error(f"--config {config} is a pipe, and this command reads it more than once: give a file")
+            table = load_toml(config, SETTINGS)
+            return {name_of(f"--{key}".replace("_", "-")): value for key, value in table.items()}
     return {}
 
 

@@ -5,10 +5,10 @@ A file that stands alone says itself that prl wrote it. A report's folder lists 
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 
 from prl.errors import Error
+from prl.input_file import LimitError, load_json, read_start
 
 # A later command may replace a document of these kinds. A run's record only shows that the folder is prl's.
 _REPLACED_KINDS = ("calibration", "comparison", "estimates", "limits", "plan", "regression check", "verdicts")
@@ -20,10 +20,10 @@ class ForeignFileError(Error, ValueError):
     """A user's file has the name of one that the command writes."""
 
 
-def _is_own_json(content: bytes, kinds: tuple[str, ...]) -> bool:
+def _is_own_json(path: Path, kinds: tuple[str, ...]) -> bool:
     try:
-        document = json.loads(content)
-    except ValueError:
+        document = load_json(path)
+    except (ValueError, LimitError):
         return False
     match document:
         case {"kind": kind, "schema_version": int()} if kind in kinds:
@@ -39,10 +39,10 @@ def is_own(path: Path, kinds: tuple[str, ...] = _REPLACED_KINDS) -> bool:
     """Whether the file shows that prl wrote it. Markdown and CSV never do."""
     if not path.is_file():
         return False
-    content = path.read_bytes()
+    if path.suffix == ".json":
+        return _is_own_json(path, kinds)
+    content = read_start(path)
     match path.suffix:
-        case ".json":
-            return _is_own_json(content, kinds)
         case ".html":
             return b'<meta name="generator" content="prl">' in content
         case ".svg":
@@ -60,7 +60,7 @@ def is_own(path: Path, kinds: tuple[str, ...] = _REPLACED_KINDS) -> bool:
 
 def check_own(path: Path, *companions: Path, note: str = "") -> None:
     """Raises ForeignFileError if `path` holds something, and neither it nor a file written along with it is prl's."""
-    holds_nothing = not path.is_file() or path.read_bytes() in (b"", b"{}")
+    holds_nothing = not path.is_file() or (path.stat().st_size <= 2 and path.read_bytes() in (b"", b"{}"))
     if holds_nothing or is_own(path) or any(is_own(other, _REPLACED_KINDS + _RECORD_KINDS) for other in companions):
         return
     raise ForeignFileError(f"{path} is not prl's and would be replaced: move it, or give another --output{note}")

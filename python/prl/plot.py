@@ -18,7 +18,8 @@ from matplotlib.patches import Patch
 from prl.errors import Error
 from prl.output_file import check_output, write_output
 from prl.own_files import check_own
-from prl.records import Record, load_record, read_json
+from prl.records import Record, checked_record, read_json
+from prl.row_tables import read_with_tables
 from prl.seed_bands import draw_seeds, label_of, seed_groups
 
 # Okabe and Ito (2008), which stay distinct with every common colour blindness.
@@ -147,8 +148,9 @@ def main(words: list[str]) -> int:
     check_output(options.output, options.files)
     if options.output is default:
         check_own(options.output)
-    traces = {path: document for path in options.files if "traceEvents" in (document := read_json(path))}
-    records = {path: load_record(path) for path in options.files if path not in traces}
+    documents = {path: read_json(path, read_with_tables) for path in options.files}
+    traces = {path: document for path, document in documents.items() if "traceEvents" in document}
+    records = {path: checked_record(path, document) for path, document in documents.items() if path not in traces}
     timelines = {path: _timeline(path, trace) for path, trace in traces.items()}
     titles = options.title or [str(path) for path in traces]
     if len(titles) != len(traces):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import math
 import os
 from dataclasses import dataclass
@@ -14,11 +13,12 @@ import numpy as np
 from numpy.typing import NDArray
 
 from prl.errors import Error
+from prl.input_file import MIB, POLICY_HEADER, parse_json
+from prl.memory import available_bytes
 
 Floats = NDArray[np.float32]
 # The older formats only lack keys, and a missing key means that its feature is off.
 _FORMATS = tuple(f"prl-policy-{number}" for number in range(1, 9))
-_LONGEST_HEADER = 1 << 22
 
 
 @dataclass(frozen=True)
@@ -172,14 +172,18 @@ def _is_known(header: dict[str, Any]) -> bool:
 def _read_parts(path: str | os.PathLike[str]) -> tuple[dict[str, Any], bytes, bytes]:
     """The header, the parameters and a module's constants. These are read only if the header fits the file's size."""
     with Path(path).open("rb") as file:
-        line = file.readline(_LONGEST_HEADER)
-        header = json.loads(line)
+        line = file.readline(POLICY_HEADER.mebibytes * MIB + 1)
+        header = parse_json(line, f"the first line of {path}", POLICY_HEADER)
         if not _is_known(header):
             raise Error(f"{path} is no policy that this prl reads: give a file that --save-policy wrote")
         parameter_bytes = 4 * header["parameters"]
         constant_bytes = header["network"]["constant_bytes"] if "network" in header else 0
+        if not Path(path).is_file():
+            raise Error(f"{path} is a pipe or a device, whose size cannot be checked: give a file")
         if os.fstat(file.fileno()).st_size != len(line) + parameter_bytes + constant_bytes:
             raise Error(f"{path} is cut short or has extra bytes")
+        if parameter_bytes + constant_bytes > available_bytes():
+            raise MemoryError
         return header, file.read(parameter_bytes), file.read()
 
 
@@ -199,7 +203,7 @@ def read_policy_file(path: str | os.PathLike[str]) -> PolicyFile:
         raise Error(f"{path} cannot be read: {error.strerror}") from None
     except MemoryError:
         raise Error(f"{path} is larger than this machine's memory: give a smaller policy") from None
-    except (ValueError, KeyError, TypeError, AttributeError, IndexError, ArithmeticError, RecursionError):
+    except (ValueError, KeyError, TypeError, AttributeError, IndexError, ArithmeticError):
         raise Error(f"{path} is no policy file: give a file that --save-policy wrote") from None
 
 

@@ -6,10 +6,10 @@ import json
 import math
 import os
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
 from prl.errors import Error
+from prl.input_file import load_json
 from prl.row_tables import read_with_tables
 
 Record = dict[str, Any]
@@ -26,10 +26,10 @@ _NEWEST_VERSION = {"diagnosis": 2, "plan": PLAN_VERSION, "regression check": 2, 
 
 def read_json(path: str | os.PathLike[str], parse: Callable[[str], Any] = json.loads) -> Record:
     try:
-        document = parse(Path(path).read_text(encoding="utf-8"))
+        document = load_json(path, parse)
     except OSError as error:
         raise Error(f"{path} cannot be read: {error.strerror}") from None
-    except (ValueError, RecursionError) as error:
+    except ValueError as error:
         raise Error(f"{path} is torn or not JSON: {error}") from None
     if not isinstance(document, dict):
         raise Error(f"{path} is a foreign file, which was not written by prl")
@@ -39,7 +39,11 @@ def read_json(path: str | os.PathLike[str], parse: Callable[[str], Any] = json.l
 def load_record(path: str | os.PathLike[str]) -> Record:
     """Loads a record of `prl train`, `prl evaluate` or a study. Raises Error."""
     # The stored results keep their curves as tables.
-    record = read_json(path, read_with_tables)
+    return checked_record(path, read_json(path, read_with_tables))
+
+
+def checked_record(path: str | os.PathLike[str], record: Record) -> Record:
+    """The document that was read from `path`. Raises Error unless it is a record that this prl reads."""
     if "kind" not in record:
         raise Error(f"{path} is a foreign file and no record: give a file that --record wrote")
     version = record.get("schema_version")

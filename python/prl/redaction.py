@@ -12,12 +12,13 @@ import os
 import re
 import shlex
 import socket
-import tomllib
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 from typing import Any
+
+from prl.input_file import LimitError, parse_toml
 
 OMITTED = "<omitted>"
 # Rewrites a text, given the name of its key or option.
@@ -129,8 +130,8 @@ def rewritten_study(source: str, rule: Rule, with_comments: bool = True) -> str:
         if not found["key"]:
             return found[0]
         try:
-            value = tomllib.loads(f"value = {found['value']}")["value"]
-        except ValueError:  # Loading the study says where.
+            value = parse_toml(f"value = {found['value']}", "a study")["value"]
+        except (ValueError, LimitError):  # Loading the study says where.
             return found[0]
         value = str(value) if isinstance(value, int) else value
         changed = rewritten(value, rule, found["key"].strip('"'))

@@ -6,17 +6,20 @@ import ast
 import re
 import sys
 from collections.abc import Sequence
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
 import yaml
 
 from prl.errors import MEASURE_OWN_TRAINER, Error
+from prl.input_file import SETTINGS, LimitError, read_bytes, within
 from prl.options import environment_keys, given, name_of, without
 from prl.sb3_keywords import ALGORITHMS, KEYWORDS, keywords_of, translated
 from prl.zoo_task import TASK_KEYS, environment_arguments, is_atari, saved_environment
 
 _NAMING = "name the factory after its entry, such as CartPole for CartPole-v1, or give a file with that entry alone"
+_MOST_VALUES = 1_000_000
 _VARIANTS = {
     "ppo_lstm": "ppo",
     "recurrent_ppo": "ppo",
@@ -59,16 +62,45 @@ def _parsed(key: Any, value: Any) -> Any:
         return value
     try:
         return _literal(ast.parse(value.strip(), mode="eval").body)
-    except (SyntaxError, ValueError, RecursionError):
+    except (SyntaxError, ValueError, RecursionError, MemoryError):
         raise Error(f"{key} is no Python dictionary: {value[:60]!r}") from None
+
+
+def _check_nodes(path: Path, root: yaml.Node) -> None:
+    """Counts each alias as what it stands for, since a few lines of aliases can stand for billions of values."""
+    level = [root]
+    count = 0
+    for _ in range(SETTINGS.depth + 1):
+        members: list[yaml.Node] = []
+        for node in level:
+            if isinstance(node, yaml.MappingNode):
+                members += chain.from_iterable(node.value)
+            elif isinstance(node, yaml.SequenceNode):
+                members += node.value
+            if count + len(members) > _MOST_VALUES:
+                raise LimitError(f"{path} has more than {_MOST_VALUES:,} values with its aliases: give a smaller file")
+        count += len(members)
+        level = members
+    if any(isinstance(node, yaml.CollectionNode) for node in level):
+        raise SETTINGS.too_deep(path)
+
+
+def _load(path: Path) -> Any:
+    loader = _Loader(read_bytes(path, SETTINGS))
+    with within(path, SETTINGS):
+        root = loader.get_single_node()
+        if root is None:
+            return None
+        _check_nodes(path, root)
+        return loader.construct_document(root)
 
 
 def _read(path: Path) -> dict[Any, Any]:
     try:
-        entries = yaml.load(path.read_bytes(), _Loader)
+        entries = _load(path)
     except OSError as error:
         raise Error(error.strerror or str(error)) from None
-    except (yaml.YAMLError, ValueError, TypeError, RecursionError) as error:
+    except (yaml.YAMLError, ValueError, TypeError) as error:
         raise Error(f"it is not plain YAML: {' '.join(str(error).split())}") from None
     if not isinstance(entries, dict):
         raise Error("it has no entries: write an environment's name, and its settings below it")
@@ -82,6 +114,8 @@ def _saved_arguments(path: Path) -> dict[Any, Any]:
         return {}
     try:
         return _read(file)
+    except LimitError:
+        raise
     except Error as error:
         raise Error(f"{file}: {error}") from None
 
@@ -172,6 +206,8 @@ def expanded(words: Sequence[str]) -> list[str]:
         path = path.with_name("config.yml")
     try:
         return _expanded(path, without(words, "--zoo"))
+    except LimitError:
+        raise
     except Error as error:
         raise Error(f"--zoo {path}: {error}") from None
 

@@ -15,6 +15,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+from prl.input_file import read_start
 from prl.output_file import replace_file
 from prl.own_files import check_own
 from prl.report.records.migrate import unlisted_report_files
@@ -86,7 +87,7 @@ def _remove(output: Path, name: str, checksum: int) -> None:
     """Removes a file that is no longer written, unless the user has changed it."""
     path = output / name
     is_in_folder = path.resolve().is_relative_to(output.resolve())
-    if is_in_folder and path.is_file() and zlib.crc32(path.read_bytes()) == checksum:
+    if is_in_folder and path.is_file() and zlib.crc32(read_start(path)) == checksum:
         path.unlink()
         _remove_empty_folders(output, path)
 
@@ -108,7 +109,7 @@ def _check_names(output: Path, files: Files, own: Iterable[str]) -> None:
         path = output / name
         if not _is_inside(name):
             raise ValueError(f"{name} is no name for a file of the report")
-        if path.is_file() and path.read_bytes() != files[name]:
+        if path.is_file() and read_start(path) != files[name]:
             check_own(path, note=". The records of the runs are kept.")
 
 

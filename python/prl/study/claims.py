@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import fnmatch
 import re
-import tomllib
 from collections.abc import Collection, Mapping
 from functools import cache
 from typing import Annotated, Any, Self
 
 from pydantic import BaseModel, BeforeValidator, ConfigDict, FiniteFloat, ValidationError, model_validator
 
+from prl.input_file import load_toml
 from prl.study.planning.comparison import match
 from prl.suite import SUITE
 
@@ -120,6 +120,6 @@ def check_cells(claims: Mapping[str, Claim], cells: Collection[str]) -> None:
 def documents_claims() -> dict[str, Claim]:
     """The claims of the five source documents."""
     try:
-        return claims_of(tomllib.loads(FILE.read_text(encoding="utf-8-sig")))
+        return claims_of(load_toml(FILE))
     except ValueError as error:
         raise ValueError(f"{FILE}: {error}") from error

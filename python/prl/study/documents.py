@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-import tomllib
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
+
+from prl.input_file import load_toml
 from prl.suite import SUITE
 
 FOLDER = SUITE / "experiments"
@@ -31,7 +32,7 @@ class Documents:
 
 
 def load_documents(path: Path = FOLDER / "documents.toml") -> Documents:
-    data = tomllib.loads(path.read_text(encoding="utf-8"))
+    data = load_toml(path)
     return Documents(
         titles=data["documents"],
         tables={table["id"]: table for table in data["table"]},

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import tempfile
 from collections.abc import Mapping, Sequence
 from logging.handlers import BufferingHandler
 from pathlib import Path
@@ -19,6 +20,8 @@ from matplotlib.legend import Legend
 from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
 from matplotlib.text import Text
+
+from prl.input_file import SETTINGS, read_text
 
 # The label of a figure whose rows are lines of text, which would overlap in less room.
 TEXT_ROWS = "text rows"
@@ -37,13 +40,16 @@ def _settings_in(file: Path) -> dict[Any, Any]:
     logger = logging.getLogger("matplotlib")
     logger.addHandler(complaints)
     try:
-        settings = matplotlib.rc_params_from_file(str(file), use_default_template=False)
+        # Matplotlib takes only a file's name, and would read a device without end.
+        with tempfile.NamedTemporaryFile() as copy:
+            Path(copy.name).write_text(read_text(file, SETTINGS), encoding="utf-8")
+            settings = matplotlib.rc_params_from_file(copy.name, use_default_template=False)
     except OSError as error:
         raise ValueError(error.strerror) from error
     finally:
         logger.removeHandler(complaints)
     if complaints.buffer:
-        raise ValueError(complaints.buffer[0].getMessage().strip().splitlines()[0])
+        raise ValueError(complaints.buffer[0].getMessage().replace(copy.name, str(file)).strip().splitlines()[0])
     return dict(settings)
 
 

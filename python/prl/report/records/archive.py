@@ -2,29 +2,31 @@
 
 from __future__ import annotations
 
-import lzma
-import tarfile
+import shutil
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import IO
 
+from prl.input_file import LimitError
+from prl.study.running.archive_file import read_archive
 from prl.study.running.freshness import RecordError
 
 
 def _extract(archive: Path, scratch: Path) -> None:
     if archive.suffix == ".json":
         raise RecordError(f"{archive} is no result folder or archive: to draw a single run, use `prl plot {archive}`")
+
+    # Only the base name is used, so no member can be written outside the folder.
+    def write(name: str, content: IO[bytes]) -> None:
+        with (scratch / name).open("wb") as file:
+            shutil.copyfileobj(content, file)
+
     try:
-        with lzma.open(archive) as stream, tarfile.open(fileobj=stream) as members:
-            for member in members:
-                # Only the base name is used, so no member can be written outside the folder.
-                if member.isfile() and (content := members.extractfile(member)):
-                    (scratch / Path(member.name).name).write_bytes(content.read())
-            # The checksum comes after the last member.
-            stream.read()
-    except (tarfile.TarError, lzma.LZMAError, EOFError) as error:
-        raise RecordError(f"{archive} is damaged or no tar archive") from error
+        read_archive(archive, write)
+    except ValueError as error:
+        raise RecordError(str(error)) from error
 
 
 def records_in(folder: Path) -> Path:
@@ -50,5 +52,5 @@ def unpacked(folder: Path) -> Iterator[Path]:
             (scratch / path.name).symlink_to(path.resolve())
         try:
             yield scratch
-        except RecordError as error:
-            raise RecordError(str(error).replace(name, str(folder))) from error
+        except (RecordError, LimitError) as error:
+            raise type(error)(str(error).replace(name, str(folder))) from error

@@ -6,13 +6,13 @@ Version 1 of plan.json stores only users' studies, and version 2 stores every st
 from __future__ import annotations
 
 import re
-import tomllib
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+from prl.input_file import parse_toml, read_start
 from prl.measuring.decisions import may_stop
 from prl.measuring.estimates import speedup
 from prl.own_files import is_own
@@ -227,7 +227,7 @@ def _tables_in(value: Any) -> list[dict[str, Any]]:
 
 def study_data(source: str) -> dict[str, Any]:
     """A stored study file, parsed and without the keys that no longer exist. Raises ValueError."""
-    data = tomllib.loads(source)
+    data = parse_toml(source, "a study in plan.json")
     for key in _DROPPED_OF_STUDY:
         data.pop(key, None)
     for group in _tables_in(data.get("groups")):
@@ -244,14 +244,14 @@ def study_data(source: str) -> dict[str, Any]:
 
 def _is_drawn_by_prl(figure: Path) -> bool:
     """Matplotlib dates a figure unless it is told not to."""
-    content = figure.read_bytes()
+    content = read_start(figure)
     return b"Matplotlib" in content and b"<dc:date>" not in content and b"/CreationDate" not in content
 
 
 def unlisted_report_files(output: Path) -> list[Path]:
     """The pages, tables and figures of a report that was written before prl listed its files."""
     pages = [page for pattern in ("*.html", "studies/*.html") for page in output.glob(pattern)]
-    files = [page for page in pages if page.is_file() and _PAGE_MARK in page.read_bytes()]
+    files = [page for page in pages if page.is_file() and _PAGE_MARK in read_start(page)]
     files += [page.with_suffix(".md") for page in files]
     if (output / "records" / "plan.tar.xz").is_file():
         # Git has no HTML of a stored report.

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import tomllib
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from prl.input_file import parse_toml
 from prl.report.estimates.measured import Measured
 from prl.report.estimates.to_target import Ranking, ranking_of
 from prl.report.standard.commands import options_of_run, train_command
@@ -21,7 +21,7 @@ _OF_A_TIMING = (*TIMING_OPTIONS, "learning-starts", "evaluate-every", "final-epi
 
 
 def study_options(group: Group) -> dict[str, Any]:
-    return dict(tomllib.loads(group.study.file.source).get("options", {}))
+    return dict(parse_toml(group.study.file.source, "a study in plan.json").get("options", {}))
 
 
 def command_for(group: Group, cell: Cell) -> str:

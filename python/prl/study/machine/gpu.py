@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 from typing import Any
 
+from prl.input_file import load_json
 from prl.study.machine.build import Build
 from prl.study.running.freshness import RecordError
 from prl.study.running.gpu_result import FILE_NAME, STAND_IN, is_stand_in
@@ -38,7 +38,7 @@ def read_kernels(folder: Path) -> dict[str, Any] | None:
     if not path.is_file():
         return None
     try:
-        document = json.loads(path.read_text(encoding="utf-8"))
+        document = load_json(path)
         device = document["context"]["device"]
         names = [row["name"] for row in document["benchmarks"]]
     except (OSError, ValueError, KeyError, TypeError) as error:

@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from prl.input_file import SETTINGS, read_text
 from prl.launcher import Child
 from prl.mpi_launcher import ONE_HOST_SETTINGS, HostRanks, launcher_of, missing_open_mpi
 from prl.study.machine.build import Build
@@ -58,7 +59,7 @@ def hostfile_warnings(hosts: Sequence[Host], build: Build) -> list[str]:
         warnings.append(
             f"{here.hostfile} gives {here.name} {here.cores} slots, but it has {build.physical_cores} cores"
         )
-    if here.hostfile and missing_open_mpi(build.program) and _LOGIN.search(here.hostfile.read_text(encoding="utf-8")):
+    if here.hostfile and missing_open_mpi(build.program) and _LOGIN.search(read_text(here.hostfile, SETTINGS)):
         warnings.append(f"the users and ports in {here.hostfile} do not reach MPICH: put them into ~/.ssh/config")
     return warnings
 
@@ -66,7 +67,7 @@ def hostfile_warnings(hosts: Sequence[Host], build: Build) -> list[str]:
 def read_hostfile(path: Path, default_cores: int) -> list[Host]:
     """Reads a hostfile. As in Open MPI, a repeated host gets a slot for each line, and `^name` excludes a host."""
     try:
-        text = path.read_text(encoding="utf-8-sig")
+        text = read_text(path, SETTINGS)
     except (OSError, UnicodeError) as error:
         raise HostsError(f"the hostfile {path} cannot be read: {error}") from error
     text = re.sub(r"#[^\n]*|//[^\n]*|/\*.*?\*/", lambda comment: "\n" * comment[0].count("\n"), text, flags=re.DOTALL)

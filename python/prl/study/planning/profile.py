@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import tomllib
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
+from prl.input_file import load_toml
 from prl.suite import SUITE
 
 FOLDER = SUITE / "experiments"
@@ -25,12 +25,12 @@ class Profile:
 
 
 def profile_names(path: Path = FOLDER / "profiles.toml") -> list[str]:
-    return list(tomllib.loads(path.read_text(encoding="utf-8")))
+    return list(load_toml(path))
 
 
 def load_profile(name: str, path: Path = FOLDER / "profiles.toml") -> Profile:
     """Raises ValueError with the known names for an unknown one."""
-    profiles = tomllib.loads(path.read_text(encoding="utf-8"))
+    profiles = load_toml(path)
     if name not in profiles:
         raise ValueError(f"profile {name!r} is not known; it is one of: {', '.join(profiles)}")
     return Profile(name=name, **profiles[name])

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import math
 import re
-import tomllib
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -16,6 +15,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from prl.input_file import STUDY, parse_toml, read_text
 from prl.study.claims import check_cells, check_ids, claims_of
 from prl.study.costs.calibration import StepCosts
 from prl.study.functions import check_parameters, functions_of, import_functions
@@ -307,7 +307,7 @@ def stored_study(name: str, source: str | Table) -> Study:
     """The study whose text, or parsed text, a plan keeps. Nothing that it names is imported. Raises ValueError."""
     try:
         if isinstance(source, str):
-            return _study_of(name, source, tomllib.loads(source))
+            return _study_of(name, source, parse_toml(source, "a study in plan.json"))
         return _study_of(name, "", source)
     except ValueError as error:
         raise ValueError(f"plan.json: the stored file of the study {name} is not a study in TOML: {error}") from error
@@ -353,9 +353,9 @@ def load_study(path: Path, source: str | None = None, name: str = "", given: Any
     `source` stands for the file's text, and the options `given` hold the values that it omits.
     """
     with _naming(path):
-        text = restored(path.read_text(encoding="utf-8-sig") if source is None else source, given)
+        text = restored(read_text(path, STUDY) if source is None else source, given)
         check_complete(text)
-        data = tomllib.loads(text)
+        data = parse_toml(text, path)
         study = _runnable_study(path, name or name_of_file(path), text, data)
         directory = (path.resolve().parent / Path(data.get("directory", "")).expanduser()).resolve()
         if not directory.is_dir():
@@ -369,8 +369,8 @@ def load_study(path: Path, source: str | None = None, name: str = "", given: Any
 
 def _built_in_study(path: Path) -> Study:
     with _naming(path):
-        source = path.read_text(encoding="utf-8-sig")
-        return _runnable_study(path, name_of_file(path), source, tomllib.loads(source))
+        source = read_text(path, STUDY)
+        return _runnable_study(path, name_of_file(path), source, parse_toml(source, path))
 
 
 @cache

@@ -9,12 +9,12 @@ from __future__ import annotations
 import hashlib
 import re
 import shlex
-import tomllib
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from prl.input_file import STUDY, parse_toml, read_text
 from prl.measuring.clock import Budget, OutOfTime
 from prl.modes import MODE_OPTIONS, is_tabular, network_name
 from prl.options import given
@@ -65,7 +65,7 @@ def earlier_groups(request: str, path: Path) -> dict[str, Any] | None:
 
     Raises ValueError if it does neither.
     """
-    text = path.read_text(encoding="utf-8-sig", errors="replace")
+    text = read_text(path, STUDY, errors="replace")
     first, _, rest = text.partition("\n")
     line = first.removeprefix(_FIRST_WORDS)
     options, seconds = _without_budget(request)
@@ -80,12 +80,12 @@ def earlier_groups(request: str, path: Path) -> dict[str, Any] | None:
             f"{path} was edited, or written by an earlier release, so a larger budget does not extend it: "
             "run it as it stands with --study, or give another --output"
         )
-    return dict(tomllib.loads(text)["groups"])
+    return dict(parse_toml(text, path)["groups"])
 
 
 def check_request(request: str, path: Path) -> None:
     """Raises ValueError unless the study in `path` was written for the request with this line."""
-    lines = path.read_text(encoding="utf-8-sig", errors="replace").splitlines()
+    lines = read_text(path, STUDY, errors="replace").splitlines()
     earlier = [line.removeprefix(_FIRST_WORDS).strip() for line in lines if line.startswith(_FIRST_WORDS)]
     if request not in earlier:
         origin = f"was written for other options ({earlier[0]})" if earlier else "was not written by this command"

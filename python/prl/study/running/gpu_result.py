@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import json
 import shutil
-import tarfile
 from pathlib import Path
 from typing import Any
 
-from prl.study.running.archive_file import write_archive
+from prl.input_file import LimitError, read_start
+from prl.study.running.archive_file import read_archive, write_archive
 
 FILE_NAME = "gpu_kernels.json"
 STUDY = "gpu"
@@ -85,10 +85,12 @@ def _plan_without_runs(context: dict[str, Any]) -> dict[str, Any]:
 
 
 def _has_plan(path: Path) -> bool:
-    if not tarfile.is_tarfile(path):
+    names = []
+    try:
+        read_archive(path, lambda name, _content: names.append(name))
+    except (ValueError, LimitError):
         return False
-    with tarfile.open(path) as archive:
-        return any(Path(name).name == "plan.json" for name in archive.getnames())
+    return "plan.json" in names
 
 
 class GpuResult:
@@ -111,7 +113,7 @@ class GpuResult:
     def check_own_files(self) -> None:
         """Raises ValueError if a user's file has the name of one that the run writes."""
         documents = filter(Path.is_file, (self.file, self.output / "records" / FILE_NAME))
-        foreign = [path for path in documents if not all(key in path.read_bytes() for key in _KEYS_OF_EVERY_RELEASE)]
+        foreign = [path for path in documents if not all(key in read_start(path) for key in _KEYS_OF_EVERY_RELEASE)]
         archives = [self.output / f"{age}packed{end}.tar.xz" for age in ("", "earlier-") for end in ("", "-stand-in")]
         foreign += [path for path in archives if path.is_file() and not _has_plan(path)]
         if foreign:

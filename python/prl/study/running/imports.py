@@ -9,6 +9,7 @@ from functools import cache
 from importlib.machinery import all_suffixes
 from pathlib import Path
 
+from prl.input_file import SOURCE, digest_of_file, read_bytes
 from prl.study.machine.interpreter import Interpreter
 
 
@@ -36,7 +37,7 @@ def _imported_names(source: bytes) -> frozenset[str]:
     """The dotted names that the source imports. The last part need not be a module; relative names keep their dots."""
     try:
         return frozenset(_imports_below(ast.parse(source)))
-    except (SyntaxError, ValueError):
+    except (SyntaxError, ValueError, RecursionError, MemoryError):  # the run says what is wrong with the file
         return frozenset()
 
 
@@ -59,7 +60,7 @@ class Imports:
         self._python = python
         self._folders = [*folders, *python.source_folders]
         self._seen: set[str] = set()
-        self.files: dict[Path, bytes] = {}
+        self.files: dict[Path, str] = {}  # the digest of each
         self.installed: set[str] = set()
 
     def add_script(self, path: Path) -> None:
@@ -89,8 +90,10 @@ class Imports:
     def _add_file(self, path: Path) -> None:
         if path in self.files or not path.is_file():
             return
-        self.files[path] = path.read_bytes()
-        for name in sorted(_imported_names(self.files[path])):
+        # A compiled module may have any size, and names no imports.
+        source = b"" if path.suffix == ".so" else read_bytes(path, SOURCE)
+        self.files[path] = digest_of_file(path)
+        for name in sorted(_imported_names(source)):
             level = len(name) - len(name.lstrip("."))
             if not level:
                 self.add_module(name)

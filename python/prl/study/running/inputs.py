@@ -18,7 +18,6 @@ import re
 import shlex
 import shutil
 import sys
-import tomllib
 from collections.abc import Iterator, Sequence
 from contextlib import chdir, suppress
 from functools import cache
@@ -27,6 +26,7 @@ from pathlib import Path
 from typing import Any
 
 from prl.executable import interpreter
+from prl.input_file import SETTINGS, LimitError, digest_of_file, load_toml
 from prl.study.command.cell import PROGRAM
 from prl.study.machine.interpreter import describe_interpreter
 from prl.study.machine.software import is_mujoco_task
@@ -68,12 +68,14 @@ def _named_files(key: str, value: str) -> list[tuple[str, list[_Option]]]:
     words = {value, value.partition("=")[2], *re.split(r"""[=,"']""", value)}
     files = []
     for name in sorted(filter(os.path.isfile, map(os.path.expanduser, words))):
-        content = Path(name).read_bytes()
         options: list[_Option] = []
-        if key == "config" or name.endswith(".toml"):
+        if key == "config":
             with suppress(ValueError):  # the runner says what is wrong with the file
-                options = list(_options_in(tomllib.loads(content.decode("utf-8-sig"))))
-        files.append((_digest(content), options))
+                options = list(_options_in(load_toml(name, SETTINGS)))
+        elif name.endswith(".toml"):
+            with suppress(ValueError, LimitError):  # the file may be an environment's own, of any size
+                options = list(_options_in(load_toml(name)))
+        files.append((digest_of_file(name), options))
     return files
 
 
@@ -87,7 +89,7 @@ def _python_code(program: str, places: tuple[str, ...]) -> str:
             imports.add_script(Path(os.path.expanduser(place)).absolute())
         elif place:
             imports.add_module(place)
-    files = [_digest(content) for content in imports.files.values()]
+    files = list(imports.files.values())
     return _digest(json.dumps([python.version, python.versions(imports.installed), files], sort_keys=True).encode())
 
 
@@ -122,7 +124,7 @@ def _command_code(command: str, directory: str) -> str:
     with suppress(OSError), chdir(os.path.expanduser(directory)):  # the run says what is missing
         for word in filter(os.path.isfile, words):
             if word.endswith(_READ_BY_COMMANDS) or word == words[0]:
-                parts.append(_digest(Path(word).read_bytes()))
+                parts.append(digest_of_file(word))
         places = [word for word in words if word.endswith(".py")]
         places += [f"{word}.__main__" for before, word in pairwise(words) if before == "-m"]
         for word in words:
@@ -137,7 +139,7 @@ def _native_mujoco() -> str:
     paths = [Path(os.environ.get("PRL_MUJOCO_LIBRARY", ""))]
     if models := os.environ.get("PRL_MUJOCO_MODELS"):
         paths += sorted(Path(models).glob("*.xml"))
-    files = [_digest(path.read_bytes()) for path in paths if path.is_file()]
+    files = [digest_of_file(path) for path in paths if path.is_file()]
     return json.dumps([versions.get("mujoco"), versions.get("gymnasium"), files])
 
 

@@ -8,6 +8,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
+from prl.input_file import load_json
 from prl.redaction import redacted
 from prl.report.records.migrate import Plan, read_plan
 from prl.row_tables import as_table
@@ -103,6 +104,6 @@ def pack(records: Path, archive: Path, study: str = "") -> None:
             entry["file"] = Path(entry["file"]).name
     documents = {"plan.json": plan}
     for name in names:
-        document = json.loads((records / name).read_text(encoding="utf-8"))
+        document = load_json(records / name)
         documents[name] = _shared_record(document) if document.get("kind") == "train" else document
     write_archive(archive, {name: file_text(name, redacted(document)) for name, document in documents.items()})
