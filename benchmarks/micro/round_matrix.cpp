@@ -55,7 +55,7 @@ void measure(benchmark::State& state, RunConfiguration c) {
     if (field.name == "learning_starts") {
       *std::get<int*>(field.value) = 0;
       // The more workers share a round, the more rounds pass until each one's replay buffer holds a batch.
-      if (c.learns_from_parts()) c.warmup_rounds = (c.workers + 1) / 2;
+      if (c.mode.asynchronous || c.mode.local_parameters) c.warmup_rounds = (c.workers + 1) / 2;
     }
   }
   if (c.gpu_kernels == GpuKernels::kHost) state.SetLabel(kHostKernelsLabel);
@@ -110,7 +110,7 @@ void register_gpu(const std::string& stem, Settings options, const std::string& 
                      [options](benchmark::State& state) {
                        const RunConfiguration c = configuration_as_given(options);
                        const bool needs_torch = c.device == Device::kCuda && c.gpu_kernels == GpuKernels::kDevice;
-                       if (finds_gpu(state, c.needs_gpu(), needs_torch)) rounds_of(options)(state);
+                       if (finds_gpu(state, c.mode.needs_gpu, needs_torch)) rounds_of(options)(state);
                      });
   }
 }
@@ -133,7 +133,7 @@ void register_cell(const Cell& cell) {
     if (cell.algorithm == "ppo" && cell.mode.schedule == Schedule::kLockStep) register_gpu(stem + "_kernels", options);
   } else if (cell.algorithm != "ppo") {
     const RunConfiguration asked = configuration_as_given(options);
-    register_workers(stem, asked.workers, collect == CollectMode::kMpi ? asked.ranks() : 0, "",
+    register_workers(stem, asked.workers, collect == CollectMode::kMpi ? asked.mode.ranks : 0, "",
                      [options](benchmark::State& state) { measure(state, configure(options)); });
     const auto configured = [options] { return configure(options); };
     register_sweep(stem, cell.mode, configured().environments, {}, configured, measure);

@@ -101,7 +101,7 @@ void measure(benchmark::State& state, const RunConfiguration& c) {
 
 void register_round(const ParallelMode& mode, int workers, const std::string& cost) {
   const RunConfiguration c = configuration_of(mode, workers, parse_step_cost(cost));
-  register_workers("ppo/round/" + mode_name(mode), workers, mode.collect == CollectMode::kMpi ? c.ranks() : 0,
+  register_workers("ppo/round/" + mode_name(mode), workers, mode.collect == CollectMode::kMpi ? mode_of(c).ranks : 0,
                    cost == "none" ? "" : "/" + cost, [=](benchmark::State& state) { measure(state, c); });
 }
 

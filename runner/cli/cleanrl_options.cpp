@@ -29,7 +29,7 @@ void warn_of_left_out_options(RunConfiguration& c) {
 }
 
 void warn_of_undivided_rollouts(int count, RunConfiguration& c) {
-  const long shards = std::max(1, c.settings.get<int>("--shards").value_or(mode_of(c).default_shards));
+  const long shards = std::max(1, c.settings.get<int>("--shards").value_or(c.mode.default_shards));
   const long parts = count * shards;
   if (c.environments % parts == 0) return;
   c.warnings.push_back(

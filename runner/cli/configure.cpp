@@ -316,6 +316,7 @@ RunConfiguration configuration_as_given(Settings settings) {
   if (c.workers > 1 && !settings.has("--collect")) c.collect = CollectMode::kThreads;
   c.environment_options.table = is_table_algorithm(algorithm);
   c.settings = std::move(settings);
+  c.mode = mode_of(c);
   return c;
 }
 
@@ -350,12 +351,15 @@ RunConfiguration configure(const Settings& settings, const std::string& actor_pl
   } else {
     apply_cleanrl_options(preset, c);
   }
-  const ModeDescriptor mode = mode_of(c);
-  c.learner_threads = mode.learner_threads;
-  if (!c.settings.has("--shards")) c.shards = mode.default_shards;
+  c.learner_threads = c.mode.learner_threads;
+  if (!c.settings.has("--shards")) c.shards = c.mode.default_shards;
+  c.mode = mode_of(c);  // it also depends on the preset, the network and the learner threads
   validate(c);
 
-  if (c.auto_workers) allow_most_threads(c);
+  if (c.auto_workers) {
+    allow_most_threads(c);
+    c.mode = mode_of(c);
+  }
   warn_of_thread_pools(c);
   warn_of_too_few_evaluations(c);
   c.checkpoint.stop_after_all = c.warmup_rounds + c.rounds_to_run();

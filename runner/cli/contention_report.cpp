@@ -30,8 +30,8 @@ ContentionReport::ContentionReport(int threads, bool uses_mpi, bool could_adapt)
 }
 
 ContentionReport::ContentionReport(const RunConfiguration& c)
-    : ContentionReport(c.auto_workers ? 1 : core_demand_of(c).shares, mode_of(c).uses_mpi, !mode_of(c).asynchronous) {
-  waits_for_slowest_ = !mode_of(c).asynchronous && core_demand_of(c).shares > 1;
+    : ContentionReport(c.auto_workers ? 1 : core_demand_of(c).shares, c.mode.uses_mpi, !c.mode.asynchronous) {
+  waits_for_slowest_ = !c.mode.asynchronous && core_demand_of(c).shares > 1;
 }
 
 void ContentionReport::advise_no_fewer_threads() { remedy_ = remedy_for_contention(1, false); }

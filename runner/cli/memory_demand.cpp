@@ -48,7 +48,7 @@ const char* option_of_network(const RunConfiguration& c) {
 // Each worker of a module has an interpreter with PyTorch. Ranks may be on other hosts, and are left out.
 Demand demand_of_interpreters(const RunConfiguration& c) {
   constexpr double kBytesEach = 1.2e8;  // without the libraries, which all share
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   const double workers = mode.uses_mpi || mode.central_inference ? 1.0 : c.workers;
   const double count = c.network.module != nullptr ? workers * c.threads_per_worker : 0.0;
   return {kBytesEach * count, "PyTorch's interpreters", "--workers"};
@@ -66,7 +66,7 @@ Demand demand_of_queued_weights(const RunConfiguration& c, double network_bytes)
 void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
   const NetworkLayout layout(c.network);
   const double network = sizeof(float) * static_cast<double>(layout.parameter_count);
-  const double learners = mode_of(c).replicas;
+  const double learners = c.mode.replicas;
   const double rollouts = static_cast<double>(segment_layout(c).block_bytes()) * c.environments;
   const double image = sizeof(float) * static_cast<double>(c.network.observation_size);
   const double beside_first_image =
@@ -93,7 +93,7 @@ void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
       {image * c.environments * settings.value("n_step", 0.0), "n-step returns", "--n-step"},
       {c.network.device == Device::kCuda ? 0.0 : learners * activations * rows, "activations", batch}};
   advise_on_largest(demands);
-  const double share = share_to_check(mode_of(c));
+  const double share = share_to_check(c.mode);
   double all = 0.0;
   for (const Demand& demand : demands) all += share * demand.bytes;
   if (const double there = memory_bytes(); all > there) {
@@ -130,7 +130,7 @@ void expect_memory(const RunConfiguration& configuration) {
        {activations * minibatch, "activations", "--minibatch"},
        {8.0 * std::max(c.evaluation.episodes, c.evaluation.final_episodes), "evaluation",
         "--evaluation-episodes or --final-episodes"}},
-      share_to_check(mode_of(c)));
+      share_to_check(c.mode));
 }
 
 void expect_memory(const TabularConfiguration& configuration) {

@@ -129,7 +129,7 @@ void take_module(RunConfiguration& c) {
                               .action_space = info.action_space,
                               .action_values = !samples_actions(c),
                               .environments = c.environments,
-                              .exact = !mode_of(c).asynchronous,
+                              .exact = !c.mode.asynchronous,
                               .seed = c.seed,
                               .stored = stored ? &stored->description : nullptr,
                               .source = stored ? stored->source : "",

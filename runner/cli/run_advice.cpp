@@ -25,7 +25,7 @@ constexpr double kShareInPhase = 0.9;
 constexpr long kFewestRoundsOfEpisode = 4;
 
 // Asynchronous workers drift apart, and each keeps only its own environments in phase.
-int groups_in_phase(const RunConfiguration& c) { return mode_of(c).asynchronous ? c.workers : 1; }
+int groups_in_phase(const RunConfiguration& c) { return c.mode.asynchronous ? c.workers : 1; }
 
 // Episodes of nearly equal length may end in two rollouts, but so do those of few environments by chance.
 int most_rounds_with_ends(const RunConfiguration& c) {
@@ -55,7 +55,7 @@ std::string remedy_for_phase(const RunConfiguration& c) {
 
 bool lacks_lag_correction(const RunConfiguration& c) {
   const auto* ppo = std::get_if<PpoSetting>(&c.rule);
-  if (ppo == nullptr || !mode_of(c).central_learner || !c.publish_weights) return false;
+  if (ppo == nullptr || !c.mode.central_learner || !c.publish_weights) return false;
   return ppo->lag_correction == LagCorrection::kNone;
 }
 

@@ -116,7 +116,7 @@ void RunOutputs::after_round(long rounds_done, const TrainingResult& so_far, Tra
   rounds.pause();
   const UntimedScope saving;
   // Asynchronous learners have gone on since the round was checked.
-  if (mode_of(c).asynchronous && !all_finite(rounds.gather_policy())) return;
+  if (c.mode.asynchronous && !all_finite(rounds.gather_policy())) return;
   const auto save = [&] {
     earlier_.before_writing(c.checkpoint.file);
     save_checkpoint(c.checkpoint.file, c, {rounds_done, so_far}, rounds);

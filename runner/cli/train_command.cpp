@@ -47,7 +47,7 @@ RunConfiguration configure_and_check(const Settings& settings, const std::string
   if (settings.text("--replay-check") != "true") return going_on(configure(settings, actor_place));
   DescribingInterpreter describing;
   RunConfiguration c = going_on(configure(settings, actor_place));
-  const bool only_launches = mode_of(c).uses_mpi && launched_ranks() == 0 && !c.spawn.actors;
+  const bool only_launches = c.mode.uses_mpi && launched_ranks() == 0 && !c.spawn.actors;
   if (only_launches || launched_rank() > 0 || !c.spawn.place.empty()) return c;
   const ReplayFindings found = check_replay(describing.release(), environment_of(c), c.environment_options, c.environments > 1);
   found.add_warnings_to(c.warnings);
@@ -59,7 +59,7 @@ RunConfiguration configure_and_check(const Settings& settings, const std::string
 // return where MPI ranks are wanted and no launcher has started them: then mpirun takes this process's place.
 void start_where_it_runs(RunConfiguration& c, const RunOutputs& outputs, const std::vector<std::string>& arguments) {
   if (!c.spawn.place.empty()) return;  // Checked where its learner was started.
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   check_launched_ranks(c.collect, c.workers, mode.ranks);
   if (c.spawn.actors) require_recovering_mpi();
   if (c.spawn.actors && mpirun_ends_with_a_rank()) {
@@ -107,13 +107,13 @@ void note_dead_worker(const RunConfiguration& c, TrainingResult& result) {
     if (result.interrupted && !result.failure && stopped_by_a_child()) ProcessGroup::check_all();
   } catch (const WorkerDied&) {
     result.failure = std::current_exception();
-    result.learner_lost = result.learner_lost || !mode_of(c).learner_outlives_workers;
+    result.learner_lost = result.learner_lost || !c.mode.learner_outlives_workers;
   }
 }
 
 void announce_gpu_learner(const RunConfiguration& c) {
   LearnerChoice learner;
-  if (mode_of(c).collects_on_gpu) learner = learner_of_gpu_rollouts(c);
+  if (c.mode.collects_on_gpu) learner = learner_of_gpu_rollouts(c);
   if (c.network.device != Device::kCpu) learner = learner_on_device(c);
   if (!learner.reason.empty()) fmt::print(stderr, "the learner is '{}', because {}\n", learner.name, learner.reason);
 }
@@ -220,7 +220,7 @@ int train_in_rounds(const TrainRequest& request, const std::string& actor_place)
     if (result.failure) throw std::runtime_error(ending(error));
   };
   // Free-running workers are replaced by a process that starts them all.
-  const ModeDescriptor mode = mode_of(configuration);
+  const ModeDescriptor& mode = configuration.mode;
   if (mode.forks_workers && !mode.asynchronous) stop_when_a_child_fails();
   const auto save_own_trace = [&] {
     if (tracing && !mode.uses_mpi) outputs.errors().attempt([] { write_trace(); });

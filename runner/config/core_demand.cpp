@@ -14,7 +14,7 @@ CoreDemand core_demand_of_workers(int workers) {
 }
 
 CoreDemand core_demand_of(const RunConfiguration& c) {
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   CoreDemand demand = core_demand_of_workers(c.workers);
   const bool learner_has_rank = launched_ranks() > 1 && mode.first_acting_rank > 0;
   if (mode.learner_beside_workers && !learner_has_rank) demand.beside_ranks = 1;

@@ -44,7 +44,7 @@ void validate_environment(const RunConfiguration& c) {
     require(obstacle.empty(), obstacle);
   }
   const EnvironmentInfo info = environment_of(c).info();
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   if (mode.collects_on_gpu) {
     require(info.built_in && info.name != "CartPole-v0",
             fmt::format("--collect gpu compiles the environment into a CUDA kernel, and {} runs only on a CPU: "
@@ -80,7 +80,7 @@ void validate_round_size(const RunConfiguration& c) {
   // The transport would refuse such a message too, but with one error from every rank.
   const int most_environments = c.balance == Balance::kSpeed ? c.environments : (c.environments - 1) / c.workers + 1;
   const double part_bytes = static_cast<double>(segment_layout(c).block_bytes()) * most_environments;
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   const bool sends_rounds = info.image && mode.uses_mpi && mode.central_learner;
   require(!sends_rounds || part_bytes <= std::numeric_limits<int>::max(),
           fmt::format("one rank's images of a round take {:.3g} GB, and an MPI message holds 2 GiB: give a smaller "

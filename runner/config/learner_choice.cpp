@@ -26,7 +26,7 @@ int rows_of_update(const RunConfiguration& c) {
 }
 
 LearnerChoice automatic_learner(const RunConfiguration& c) {
-  if (!mode_of(c).needs_gpu) return {"processor", "the CPU runs the kernels"};
+  if (!c.mode.needs_gpu) return {"processor", "the CPU runs the kernels"};
   if (const std::string obstacle = why_not_resident(c); !obstacle.empty()) {
     return {"processor", "no learner on the GPU can take this run (" + obstacle + ")"};
   }
@@ -40,7 +40,7 @@ LearnerChoice automatic_learner(const RunConfiguration& c) {
 }
 
 std::string_view why_only_the_network(const RunConfiguration& c) {
-  if (!mode_of(c).central_learner) return "several learners synchronise through the host's memory";
+  if (!c.mode.central_learner) return "several learners synchronise through the host's memory";
   if (c.shards > 1 || c.learner_threads > 1) return "the gradients of several shards are summed on the host";
   if (c.cut_stragglers) return "--cut-stragglers leaves rollouts of different lengths";
   return why_not_staged(c.rule, c.network);
@@ -64,7 +64,7 @@ std::string why_no_torch_gpu() {
 
 std::string why_not_resident(const RunConfiguration& c) {
   if (const std::string_view reason = why_not_on_tensors(c.rule); !reason.empty()) return std::string(reason);
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   if (mode.asynchronous || mode.lag > 0 || !c.publish_weights) {
     return "the next round's rollouts would overwrite those that the learner reads: omit --schedule, --lag and "
            "--publish-weights";
@@ -96,7 +96,7 @@ LearnerChoice learner_of_gpu_rollouts(const RunConfiguration& c) {
   if (c.gpu_learner == GpuLearner::kAuto) return automatic_learner(c);
   if (c.gpu_learner == GpuLearner::kProcessor) return {"processor", ""};
   if (c.gpu_learner == GpuLearner::kKernels) return {"kernels", ""};
-  const std::string obstacle = mode_of(c).needs_gpu ? why_no_torch_gpu() : "";
+  const std::string obstacle = c.mode.needs_gpu ? why_no_torch_gpu() : "";
   if (!obstacle.empty()) {
     throw DeviceError("--gpu-learner in-place: " + obstacle + "; --gpu-learner processor needs no LibTorch");
   }

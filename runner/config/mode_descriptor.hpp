@@ -1,7 +1,7 @@
 // All that the runner knows of a parallel mode. Validation, memory, checkpoints, records, `prl list` and the launch read
 // it. The table that fills it is launch/mode_table.cpp, which lies in a higher layer because it names the factories.
 //
-// A descriptor belongs to one configuration, which need not be valid. Making one allocates, so rounds keep what they need.
+// A descriptor belongs to one configuration, which need not be valid. A run keeps its own as RunConfiguration::mode.
 #pragma once
 
 #include <algorithm>
@@ -70,6 +70,7 @@ struct ModeDescriptor {
   void (*run_as_rank)(const TrainerInputs&, MpiSession&, const LearnerMain& learner_main) = nullptr;
 
   bool takes(std::string_view option) const { return std::ranges::count(options, option) > 0; }
+  bool operator==(const ModeDescriptor&) const = default;
 };
 
 ModeDescriptor mode_of(const RunConfiguration& configuration);

@@ -42,7 +42,7 @@ SegmentLayout segment_layout(const RunConfiguration& c) {
   }
   layout.action_values = needs_of(c.rule).action_values;
   layout.whole_episodes = c.episodes_per_round() > 0;
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   const bool moves = c.balance == Balance::kSpeed || c.auto_workers;
   const bool keeps = !c.checkpoint.file.empty() && !mode.loses_episodes;
   if ((moves || keeps) && !layout.whole_episodes) {

@@ -157,7 +157,7 @@ struct RunConfiguration {
   Broadcast broadcast = Broadcast::kToRanks;     // of a central learner's weights over MPI
   int agree_every = 1;                           // rounds between meetings on parameters
   GossipTopology graph = GossipTopology::kRing;  // of a gossip
-  int server_shards = 1;                         // that serve a range of the parameters each (serving_ranks())
+  int server_shards = 1;                         // that serve a range of the parameters each
   ServerTakes server_takes = ServerTakes::kParameters;
   // How far a free-running worker takes the server's parameters towards its own; empty: as far as a mean of all would.
   std::optional<double> merge_rate;
@@ -206,11 +206,13 @@ struct RunConfiguration {
   long step_budget = 0;
   OutputSetting outputs;
   Settings settings;  // that the configuration was made from
+  // configure() derives the mode from the members above. Code that changes them afterwards assigns mode_of() again.
+  ModeDescriptor mode;
 
   std::string_view algorithm() const { return name_of(rule); }
   int steps_per_environment() const { return steps_per_round / environments; }
   // What is learned from at a time: a round, or one worker's part of it where workers run freely or learn by themselves.
-  int steps_per_segment() const { return steps_per_round / mode_of(*this).batches_per_round; }
+  int steps_per_segment() const { return steps_per_round / mode.batches_per_round; }
   // Whole episodes a round, all environments together; 0 for rules whose rounds are a fixed number of steps.
   int episodes_per_round() const { return needs_of(rule).episodes; }
   long steps() const { return step_budget > 0 ? step_budget : rounds * steps_per_round; }
@@ -219,17 +221,12 @@ struct RunConfiguration {
   // Counted rounds after which the run ends.
   long rounds_to_run() const { return checkpoint.stop_after > 0 ? checkpoint.stop_after : rounds; }
   double merge_rate_or_mean() const { return merge_rate.value_or(1.0 / workers); }
-  // Questions about the mode for the table of modes. Other code reads mode_of().
-  bool learns_from_parts() const { return free_running() || mode_of(*this).local_parameters; }
+  // The table of modes asks these questions. Other code reads `mode`.
   bool gossips() const { return agreement == Agreement::kGossip; }
-  bool needs_gpu() const { return mode_of(*this).needs_gpu; }
   bool free_running() const { return schedule == Schedule::kFreeRunning; }
   bool in_rotation() const { return order == ExchangeOrder::kRoundRobin; }
   bool pipelined() const { return schedule == Schedule::kPipelined; }
   bool central_learner_runs_free() const { return free_running() && agreement == Agreement::kNone; }
-  bool learner_beside_workers() const { return mode_of(*this).learner_beside_workers; }
-  int ranks() const { return mode_of(*this).ranks; }
-  int serving_ranks() const { return mode_of(*this).serving_ranks; }
   // `round` counts from 0, warm-up rounds included.
   bool pays_step_cost(long round) const;
   // Whether there is an evaluation on the curve after `round`, counted likewise.

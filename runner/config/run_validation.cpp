@@ -191,7 +191,7 @@ void validate(const RunConfiguration& c) {
   options.check_ranges();
   validate_counts(c);
   validate_settings(members);
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   validate_checkpoints(c, mode);
   require(
       mode.why_not.empty(),

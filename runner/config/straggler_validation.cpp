@@ -88,7 +88,7 @@ void validate_stragglers(const RunConfiguration& c) {
   validate_grain(c);
   validate_balance(c);
   validate_early_cut(c);
-  validate_cost_rounds(c, mode_of(c));
+  validate_cost_rounds(c, c.mode);
 }
 
 }  // namespace prl

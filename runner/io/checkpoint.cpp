@@ -52,7 +52,7 @@ Json joined_arguments(const Json& options, const char* key) {
 }
 
 Json header_with_options(RunConfiguration c) {
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   // Exact modes all give the result of a central learner.
   const std::string agreement = name_of(mode.defining_options.empty() ? Agreement::kNone : c.agreement);
   Json header;
@@ -252,7 +252,7 @@ RunConfiguration going_on(RunConfiguration c) {
 RunStart reached_before(const RunConfiguration& c) {
   if (!c.checkpoint.resumed) return {};
   RunStart reached = c.checkpoint.resumed->reached();
-  reached.so_far.learners_begun_anew += mode_of(c).optimisers_lost;
+  reached.so_far.learners_begun_anew += c.mode.optimisers_lost;
   return reached;
 }
 

@@ -148,7 +148,6 @@ bool overloads_a_host(const std::function<int(int rank)>& busy_threads) {
 }
 
 bool RunConfiguration::oversubscribed(const Machine& machine) const {
-  const ModeDescriptor mode = mode_of(*this);
   const bool workers_wait = step_cost.kind == StepCost::Kind::kWait && reset_cost.kind != StepCost::Kind::kBusy;
   if (learner_threads > machine.cores_of_process) return true;
   // --workers auto has more workers than cores only where it has measured that their steps block.
@@ -164,7 +163,7 @@ bool RunConfiguration::oversubscribed(const Machine& machine) const {
 }
 
 Json gpu_record_json(const RunConfiguration& c, const TrainingResult& result) {
-  const bool collects = mode_of(c).collects_on_gpu;
+  const bool collects = c.mode.collects_on_gpu;
   const LearnerChoice learner = collects ? learner_of_gpu_rollouts(c) : learner_on_device(c);
   Json json = without_device();
   if (c.gpu_kernels == GpuKernels::kDevice) add_device(c, !collects || learner.name == "in-place", json);

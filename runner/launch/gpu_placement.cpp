@@ -120,12 +120,12 @@ void require_learner_on_gpu(const RunConfiguration& c, bool forks_later) {
 
 bool learns_in_this_rank(const RunConfiguration& c) {
   if (launched_rank() == 0) return c.spawn.place.empty();
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   return !mode.central_learner && launched_rank() < mode.ranks - mode.serving_ranks;
 }
 
 void take_gpu(RunConfiguration& c) {
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   if (!learns_in_this_rank(c)) return;
   // A missing library is then reported once, before any worker starts.
   if (c.network.device == Device::kEmulated && c.network.module == nullptr) torch_library();

@@ -84,13 +84,13 @@ ModuleWorkers::ModuleWorkers(const RunConfiguration& configuration)
   if (module_ == nullptr) return;
   region_.emplace("the start of a module's workers", SharedRegion::bytes_for<std::atomic<int>>(1));
   ready_environments_ = &region_->make<std::atomic<int>>(0);
-  if (!mode_of(configuration).central_learner) module_->let_learners_finish();
+  if (!configuration.mode.central_learner) module_->let_learners_finish();
 }
 
 // Threads that step Python environments are not counted, since they compute in the interpreters of those.
 int ModuleWorkers::interpreters_here() const {
   const RunConfiguration& c = configuration_;
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   const bool leads = getpid() == first_process_ && launched_rank() == 0 && c.spawn.place.empty();
   const int learners = leads ? mode.learner_threads : 0;
   if (mode.uses_mpi && launched_rank() >= mode.ranks - mode.serving_ranks) return 0;
@@ -107,7 +107,7 @@ int ModuleWorkers::interpreters_here() const {
 
 int ModuleWorkers::gpu_interpreters_here() const {
   const RunConfiguration& c = configuration_;
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   if (c.network.device != Device::kCuda || getpid() != first_process_ || !learns_in_this_rank(c)) return 0;
   if (!mode.central_learner) return mode.uses_mpi ? 1 : c.workers;
   const bool infers_meanwhile = mode.central_inference && mode.learner_beside_workers;
@@ -146,7 +146,7 @@ LearnerMain ModuleWorkers::after_start_up(LearnerMain learner_main) const {
   if (module_ == nullptr) return learner_main;
   return [this, learner_main = std::move(learner_main)](Trainer& rounds) {
     start_interpreters();
-    const ModeDescriptor mode = mode_of(configuration_);
+    const ModeDescriptor& mode = configuration_.mode;
     if (!mode.uses_mpi && !mode.central_inference) await_actors();
     learner_main(rounds);
   };

@@ -15,7 +15,7 @@ namespace prl {
 namespace {
 
 WorkDivision work_division_of(const RunConfiguration& c) {
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   const int actors = c.workers * c.threads_per_worker;
   const int learners = mode.learner_threads;
   return {.ideal_speedup = mode.learner_beside_workers ? actors + learners : std::max(actors, learners),
@@ -62,7 +62,7 @@ std::vector<std::string> merged_parts(const RunConfiguration& c, const ThreadTim
   std::vector<std::string> merged;
   if (!counts.timed_resets) merged.emplace_back("resets");
   if (learns_on_tensors(c)) merged.emplace_back("optimiser");
-  if (!mode_of(c).collects_on_gpu) return merged;
+  if (!c.mode.collects_on_gpu) return merged;
   merged.emplace_back("inference");
   const bool learns_on_device =
       leader.seconds[TimePart::kGradients] > 0.0 && leader.seconds[TimePart::kOptimiser] == 0.0;
@@ -75,8 +75,8 @@ std::vector<std::string> merged_parts(const RunConfiguration& c, const ThreadTim
 void begin_accounting(const RunConfiguration& c) {
   // The spare accounts are for progress threads, a pool's further threads, and workers that replace dead ones.
   constexpr int kSpareAccounts = 16;
-  const int workers_here = mode_of(c).uses_mpi ? 1 : c.workers;
-  const int threads = 2 * workers_here * c.threads_per_worker + mode_of(c).learner_threads + kSpareAccounts;
+  const int workers_here = c.mode.uses_mpi ? 1 : c.workers;
+  const int threads = 2 * workers_here * c.threads_per_worker + c.mode.learner_threads + kSpareAccounts;
   start_accounts(static_cast<std::size_t>(threads), begins_with_warm_up(c) && actors_see_end_of_warm_up(c));
 }
 
@@ -85,7 +85,7 @@ std::optional<Accounting> finish_accounting(const RunConfiguration& c, const Tim
   if (c.auto_workers) return std::nullopt;
   if (!(window.seconds > 0.0) || window.worker_died) return std::nullopt;
   std::optional<std::vector<ThreadTimes>> threads =
-      mode_of(c).uses_mpi ? take_gathered_accounts() : read_accounts(timed_span());
+      c.mode.uses_mpi ? take_gathered_accounts() : read_accounts(timed_span());
   if (!threads) return std::nullopt;
   const auto leader =
       std::ranges::find_if(*threads, [](const auto& thread) { return thread.has(ThreadRole::kLeader); });
@@ -101,7 +101,7 @@ std::optional<Accounting> finish_accounting(const RunConfiguration& c, const Tim
   accounting.shares = split_losses(*threads, division, window.collect, window.seconds);
   accounting.merged = merged_parts(c, threads->front(), counts);
   accounting.threads = std::move(*threads);
-  if (!mode_of(c).uses_mpi) accounting.cpu_seconds = read_cpu_seconds(timed_span());
+  if (!c.mode.uses_mpi) accounting.cpu_seconds = read_cpu_seconds(timed_span());
   const bool includes_warm_up = begins_with_warm_up(c) && !actors_see_end_of_warm_up(c);
   if (!counts.times.empty() && !includes_warm_up) accounting.counts = counts;
   return accounting;

@@ -23,7 +23,7 @@ namespace {
 
 TrainerInputs inputs_of(const RunConfiguration& c, const NetworkLayout& layout, const EnvironmentEntry& environment,
                         const ModuleWorkers& module) {
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   NetworkLayout of_workers = layout;
   of_workers.spec.device = Device::kCpu;
   const ActorSetting setting{of_workers,
@@ -89,7 +89,8 @@ bool run_in_ranks(const TrainerInputs& inputs, const ModeDescriptor& mode, const
 
 bool with_trainer(const RunConfiguration& c, const NetworkLayout& layout, const EnvironmentEntry& environment,
                   const LearnerMain& learner_main) {
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
+  if (mode != mode_of(c)) throw std::logic_error("the configuration was changed, and its mode was not derived again");
   const CoreChoice cores(core_demand_of(c));
   const ModuleWorkers module(c);
   const TrainerInputs inputs = inputs_of(c, layout, environment, module);

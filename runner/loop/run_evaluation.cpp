@@ -19,7 +19,7 @@ namespace {
 
 // A port or a licence is free once the training's instances are closed.
 EvaluationInstances instances_of(const RunConfiguration& c, bool final, int parts) {
-  const ModeDescriptor mode = mode_of(c);
+  const ModeDescriptor& mode = c.mode;
   const bool in_one_process = mode.uses_mpi ? mode.ranks == 1 : c.workers == 1 || !mode.forks_workers;
   const bool closes_training = final && in_one_process;
   return {c.environment_options.evaluation_envs, parts == 1 && closes_training ? c.environments : 0, closes_training,

@@ -146,7 +146,7 @@ TrainingResult run_to_any_end(const RunConfiguration& c, const NetworkLayout& la
     result.interrupted = true;
     if (dynamic_cast<const ModuleError*>(&error) != nullptr) result.environment_failed = true;
     result.learner_lost =
-        !leaves_learner_whole(error) || !mode_of(c).learner_outlives_workers || result.diverged_round > 0;
+        !leaves_learner_whole(error) || !c.mode.learner_outlives_workers || result.diverged_round > 0;
   }
   switch_to(TimePart::kUntimed);
   result.parameters_digest = digest_of(result.parameters);

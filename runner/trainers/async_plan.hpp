@@ -45,7 +45,7 @@ inline LearnerPlan plan_of_segments(const RunConfiguration& c, int worker, std::
           segment_layout(c).cut_rows,
           false,
           0,
-          mode_of(c).local_parameters};
+          c.mode.local_parameters};
 }
 
 inline SegmentView segment_of(const RunConfiguration& c, int worker, std::byte* blocks) {

@@ -41,7 +41,7 @@ std::vector<long> steps_of_workers(const SegmentView& segment, int workers, cons
 // Runs `collector` in a thread of its own, one round ahead of the learner.
 std::unique_ptr<Collector> collecting_ahead(const TrainerInputs& inputs, std::unique_ptr<Collector> collector) {
   const RunConfiguration& c = inputs.configuration;
-  const int recorders = mode_of(c).central_inference ? 1 : c.workers;
+  const int recorders = c.mode.central_inference ? 1 : c.workers;
   auto ahead = std::make_unique<CollectingAhead>(inputs.plan, environments_of(0, recorders, c.environments),
                                                  std::move(collector), c.warmup_rounds + c.rounds,
                                                  [&c](long round) { return c.pays_step_cost(round); });
@@ -69,8 +69,8 @@ CentralTrainer::CentralTrainer(const RunConfiguration& c, const NetworkLayout& l
                                std::unique_ptr<Collector> collector)
     : workers_(c.workers),
       collector_(std::move(collector)),
-      lag_(mode_of(c).lag),
-      pipelined_(mode_of(c).learner_beside_workers),
+      lag_(c.mode.lag),
+      pipelined_(c.mode.learner_beside_workers),
       publish_(c.publish_weights),
       times_steady_rounds_(pipelined_ && c.warmup_rounds > 0),
       learner_parameters_(acts_with_others(c) || layout.acting_count < layout.parameter_count ? layout.parameter_count
@@ -199,7 +199,7 @@ void CentralTrainer::learn() {
 void train_centrally(const TrainerInputs& inputs, std::unique_ptr<Collector> collector,
                      const LearnerMain& learner_main) {
   require_threads(inputs.configuration);
-  if (mode_of(inputs.configuration).learner_beside_workers) collector = collecting_ahead(inputs, std::move(collector));
+  if (inputs.configuration.mode.learner_beside_workers) collector = collecting_ahead(inputs, std::move(collector));
   CentralTrainer trainer(inputs.configuration, inputs.layout, std::move(collector));
   learner_main(trainer);
 }

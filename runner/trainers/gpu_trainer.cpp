@@ -52,7 +52,7 @@ class DeviceLoop {
 class KernelLoop final : public DeviceLoop {
  public:
   KernelLoop(const RunConfiguration& c, const NetworkLayout& layout, std::span<float> parameters)
-      : environments_(c.environments), on_device_(mode_of(c).needs_gpu) {
+      : environments_(c.environments), on_device_(c.mode.needs_gpu) {
     const auto& ppo = std::get<PpoSetting>(c.rule);
     const LearnerPlan plan = learner_plan(c, {1, 0, 1});
     const PpoTrainingSetting setting{.environment = c.environment,

@@ -177,7 +177,7 @@ void serve_parameters(const TrainerInputs& inputs, const MpiSession& session, co
 
 void learn_asynchronously_as_rank(const TrainerInputs& inputs, MpiSession& session, const LearnerMain& learner_main) {
   const RunConfiguration& c = inputs.configuration;
-  const MpiServerRanks ranks{c.workers, c.serving_ranks(), inputs.layout.parameter_count};
+  const MpiServerRanks ranks{c.workers, c.mode.serving_ranks, inputs.layout.parameter_count};
   AlignedBuffer<float> parameters(inputs.layout.parameter_count);
   if (session.rank() == 0) start_parameters(c, inputs.layout, parameters.span());
   MpiTransport transport(session);

@@ -62,7 +62,7 @@ class ReplicaLearner final : public ParallelLearner {
   ReplicaLearner(const RunConfiguration& c, const NetworkLayout& layout, Transport& transport)
       : transport_(transport),
         sums_(transport),
-        always_differ_(mode_of(c).evaluates_average),
+        always_differ_(c.mode.evaluates_average),
         period_(c.agree_every),
         all_rounds_(c.rounds + c.warmup_rounds),
         own_(layout.parameter_count),

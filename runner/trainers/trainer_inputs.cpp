@@ -16,7 +16,7 @@
 namespace prl {
 
 void require_threads(const RunConfiguration& c) {
-  const long count = mode_of(c).added_threads;
+  const long count = c.mode.added_threads;
   std::atomic<bool> release{false};
   std::string error;
   std::vector<std::thread> threads;
@@ -44,7 +44,7 @@ LearnerPlan learner_plan(const RunConfiguration& c, ShardPlan shards) {
           .total_rounds = c.rounds + c.warmup_rounds,
           .cut_rows = segment_layout(c).cut_rows,
           .absent_steps = c.cut_stragglers.has_value(),
-          .on_policy = mode_of(c).lag == 0 && c.publish_weights};
+          .on_policy = c.mode.lag == 0 && c.publish_weights};
 }
 
 std::unique_ptr<Learner> make_central_learner(const RunConfiguration& c, const NetworkLayout& layout,

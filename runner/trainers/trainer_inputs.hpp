@@ -27,7 +27,7 @@ struct TrainerInputs {
 void require_threads(const RunConfiguration& configuration);
 
 inline WorkerPlace place_of_workers(const RunConfiguration& configuration) {
-  return mode_of(configuration).forks_workers ? WorkerPlace::kProcesses : WorkerPlace::kThreads;
+  return configuration.mode.forks_workers ? WorkerPlace::kProcesses : WorkerPlace::kThreads;
 }
 
 // The actor of a worker's environments, made on the thread that is going to act with it.

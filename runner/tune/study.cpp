@@ -206,7 +206,7 @@ class StudyReader {
     if (evaluation.every_rounds == 0 && evaluation.final_episodes == 0) {
       refuse("the study's trials are never evaluated: give train.evaluate_every or train.final_episodes");
     }
-    if (mode_of(asked).uses_mpi) {
+    if (asked.mode.uses_mpi) {
       refuse(
           "train.collect is mpi: trials that run side by side cannot each start MPI ranks; use threads or processes in "
           "a trial");

@@ -22,7 +22,7 @@ namespace {
 int train(const std::vector<std::string>& words) {
   const TrainRequest request = read_train_request(words);
   const RunConfiguration asked = configuration_as_given(request.settings);
-  const ModeDescriptor mode = mode_of(asked);
+  const ModeDescriptor& mode = asked.mode;
   if (asked.auto_workers) {
     throw UsageError("--place threads needs trials that collect serially: omit --workers auto, or use --place processes");
   }

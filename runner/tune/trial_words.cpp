@@ -44,7 +44,7 @@ bool can_be_kept(const SearchPlan& plan, std::vector<std::string> words) {
     settings.set("--checkpoint", "kept");
     settings.set("--checkpoint-every", 1);
     if (copies_learners) settings.set("--learner-from", "kept");
-    return mode_of(configure(settings)).optimisers_lost == 0;
+    return configure(settings).mode.optimisers_lost == 0;
   } catch (const UsageError&) {
     return false;
   }

@@ -60,6 +60,7 @@ RunConfiguration two_rounds() {
   DqnSetting rule;
   rule.n_step = kStepsOfTransition;
   c.rule = rule;
+  c.mode = mode_of(c);
   return c;
 }
 

@@ -40,10 +40,12 @@ RunConfiguration rotating_run(Agreement agreement, int workers) {
   setting.learner.optimiser.kind = OptimiserKind::kAdam;
   setting.learner.optimiser.anneal_learning_rate = true;
   c.rule = setting;
+  c.mode = mode_of(c);
   return c;
 }
 
-Weights trained_by_workers(const RunConfiguration& c) {
+Weights trained_by_workers(RunConfiguration c) {
+  c.mode = mode_of(c);
   const NetworkLayout layout(c.network);
   const std::atomic<bool> stop{false};
   Weights trained;

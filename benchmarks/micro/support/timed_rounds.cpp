@@ -101,7 +101,7 @@ void set_environments(int environments, RunConfiguration& c) {
 int ranks_of(const ParallelMode& mode, int workers) {
   RunConfiguration configuration;
   set_mode(mode, workers, configuration);
-  return mode.collect == CollectMode::kMpi ? configuration.ranks() : 0;
+  return mode.collect == CollectMode::kMpi ? configuration.mode.ranks : 0;
 }
 
 }  // namespace
@@ -128,6 +128,7 @@ void set_mode(const ParallelMode& mode, int workers, RunConfiguration& configura
   configuration.schedule = mode.schedule;
   configuration.learner_threads = split && mode.collect == CollectMode::kThreads ? workers : 1;
   configuration.shards = split ? workers : 1;
+  configuration.mode = mode_of(configuration);
 }
 
 bool time_iterations(benchmark::State& state, bool mpi, const std::function<void(RoundMeasurements&)>& run) {
@@ -160,6 +161,7 @@ bool time_rounds(benchmark::State& state, RunConfiguration configuration, RoundC
   // These modes get an extra, untimed last round: nothing is collected during it, or all models are averaged after it.
   if (configuration.schedule != Schedule::kLockStep || configuration.gossips()) ++configuration.rounds;
   configuration.checkpoint.stop_after_all = 0;
+  configuration.mode = mode_of(configuration);
   const NetworkLayout layout(configuration.network);
   if (configuration.oversubscribed(describe_machine())) state.SetLabel("oversubscribed");
   return time_iterations(state, configuration.collect == CollectMode::kMpi, [&](RoundMeasurements& measurements) {
