@@ -39,7 +39,7 @@ def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser("prl reproduce", description=_DESCRIPTION, epilog=_EXAMPLES)
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     add = parser.add_argument_group("what to measure").add_argument
-    add("--profile", default="default", help=f"one of {', '.join(profile_names())} (default: default)")
+    add("--profile", help=f"one of {', '.join(profile_names())} (default: default, or that of --reuse)")
     add("--env", metavar="NAME", help="write a study of this environment into the output folder, and run it")
     add("--command", action="append", help="the same for any trainer, with {workers}, {seed} and {output}; repeatable")
     add("--study", type=Path, metavar="FILE", help="run only the study in this TOML file")
@@ -56,6 +56,7 @@ def _parser() -> argparse.ArgumentParser:
         help="with --env or --command: the return to reach",
     )
     add("--output", type=Path, help="folder of records and report (default: results/PROFILE or results/studies/NAME)")
+    add("--reuse", type=Path, metavar="RESULTS", help="take over this folder's untimed runs, and skip timed groups")
     add("--dry-run", action="store_true", help="say what would be run and how long it takes; write nothing")
     add("--hostfile", type=Path, metavar="FILE", help="MPI rows span these hosts (default: a Slurm allocation's)")
     add("--prl", type=Path, metavar="FILE", help="measure this build of prl (default: the running one)")
@@ -113,6 +114,8 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
     if options.tune_learning_rates and (has_problem or options.budget or options.dry_run):
         parser.error("--tune-learning-rates cannot be combined with --env, --command, --budget or --dry-run")
     others = has_problem or options.study or options.only or options.dry_run or options.tune_learning_rates
+    if options.reuse and (has_problem or options.tune_learning_rates or options.store_digests or options.store_steps):
+        parser.error("--reuse is for running --study or the built-in studies: omit it, or the other options")
     if options.store_digests and (options.profile != QUICK or others):
         parser.error(f"--store-digests needs --profile {QUICK}, and no option that chooses other work")
     if options.store_steps and (options.profile != QUICK or others or options.store_digests):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 import textwrap
 from collections.abc import Sequence
+from dataclasses import replace
 
 from prl.interleave import clock
 from prl.line_width import line_width
@@ -16,13 +17,14 @@ from prl.study.planning.task import Costs, Task
 from prl.study.running.execution import budget_key
 from prl.study.running.freshness import RecordError, is_fresh
 from prl.study.running.progress import Progress
+from prl.study.running.reuse import Row, StoredResults, reusable_rows
 from prl.study.running.sittings import expected_repeats
 from prl.study.warning import warn
 
 _WIDTH = 100
 
 
-def announce(task: Task, stages: Sequence[Stage], due: set[str], costs: Costs) -> Progress:
+def announce(task: Task, stages: Sequence[Stage], due: set[str], costs: Costs, rows: Sequence[Row] = ()) -> Progress:
     """Prints the plan of the chosen `stages`, and returns the countdown of the runs whose records are `due`."""
     progress = _countdown(task, stages, due, slowness(costs))
     repeats = expected_repeats(stages, due, task.records) if task.repeats_passes else {}
@@ -31,12 +33,14 @@ def announce(task: Task, stages: Sequence[Stage], due: set[str], costs: Costs) -
     due = due | {run.record for run in repeats}
 
     runs = [run for stage in stages for run in stage.runs]
-    _print_total(task, runs, due, progress)
+    _print_total(task, runs, due, progress, sum(len(row.wanted) for row in rows))
     _print_hosts(task, runs)
     if repeats:
         print(f"up to {len(repeats)} finished runs are repeated, so that the runs of each pair are timed together")
     _print_stages(stages, due, progress)
     _print_left_out(task)
+    if task.stored:
+        _print_reuse(task, task.stored, rows, costs)
     sys.stdout.flush()
     return progress
 
@@ -53,13 +57,14 @@ def _countdown(task: Task, stages: Sequence[Stage], due: set[str], slower: float
     return Progress(estimates, by_stage=not task.outside)
 
 
-def _print_total(task: Task, runs: list[Run], due: set[str], progress: Progress) -> None:
+def _print_total(task: Task, runs: list[Run], due: set[str], progress: Progress, reused: int) -> None:
     to_do = [run for run in runs if run.record in due]
     duration = f"about {clock(progress.seconds_left())} to go"
     if not all(run.estimate_seconds for run in to_do):
         duration = "the first runs will tell how long it takes"
     where = f"profile {task.profile.name} on {task.build.machine['cpu']}, {task.build.usable_cores} usable cores:"
-    amount = f"{len(runs)} runs, {len(runs) - len(to_do)} up to date, {duration}"
+    to_take_over = f" {reused} to take over," if reused else ""
+    amount = f"{len(runs)} runs, {len(runs) - len(to_do) - reused} up to date,{to_take_over} {duration}"
     print(where, amount, sep=" " if len(where) + len(amount) < line_width(_WIDTH) else "\n  ")
 
 
@@ -98,6 +103,18 @@ def _print_left_out(task: Task) -> None:
             print(textwrap.fill(f"{subject} not run: {reason}", _WIDTH, initial_indent="  ", subsequent_indent="    "))
 
 
+def _print_reuse(task: Task, stored: StoredResults, rows: Sequence[Row], costs: Costs) -> None:
+    sentences = [f"Rows whose missing runs are stored in {stored.source}: {len(rows)}."]
+    if rows:
+        sentences.append("One seed of each is trained first, and must end as it did there.")
+    asked = filter(replace(task, stored=None).chosen, task.stages(costs))
+    if skipped := [f"{stage.study}.{stage.group}" for stage in asked if not task.chosen(stage)]:
+        sentences.append(f"These timed groups are skipped: {', '.join(skipped)}.")
+        sentences.append(f"To time them afterwards, give --profile {task.profile.name} in place of --reuse.")
+    for sentence in sentences:
+        print(textwrap.fill(sentence, _WIDTH, break_long_words=False, break_on_hyphens=False))
+
+
 def _is_up_to_date(task: Task, run: Run) -> bool:
     """Unlike Execution.due, this leaves a damaged record where it is."""
     try:
@@ -111,7 +128,10 @@ def print_dry_run(task: Task) -> None:
     costs = stored_costs(task)
     stages = list(filter(task.chosen, task.stages(costs)))
     due = [run for stage in stages for run in stage.runs if not _is_up_to_date(task, run)]
-    announce(task, stages, {run.record for run in due}, costs)
+    rows = reusable_rows(task.stored, stages, {run.record for run in due}, task.records)
+    reused = {run.record for row in rows for run in row.wanted}
+    due = [run for run in due if run.record not in reused]
+    announce(task, stages, {run.record for run in due}, costs, rows)
     for run in due:
         where = f", on {len(run.hosts)} hosts" if run.hosts else ""
         if run.cell.copies:

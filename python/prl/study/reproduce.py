@@ -32,6 +32,7 @@ from prl.study.running.execution import Execution
 from prl.study.running.expected_digests import store_digests
 from prl.study.running.launchers import check_launchers
 from prl.study.running.plan_file import plan_of, postponed_text
+from prl.study.running.reuse import reusable_rows, take_over
 from prl.study.running.stored_steps import store_steps
 from prl.study.running.tuning import tune_learning_rates
 
@@ -89,7 +90,9 @@ def run_task(task: Task) -> dict[str, str]:
     chosen = list(filter(task.chosen, stages))
     runs = [run for stage in chosen for run in stage.runs]
     due = {run.record for run in runs if execution.due(run)}
-    progress = announce(task, chosen, due, costs)
+    rows = reusable_rows(task.stored, chosen, due, task.records)
+    due -= {run.record for row in rows for run in row.wanted}
+    progress = announce(task, chosen, due, costs, rows)
     check_launchers(task, [run for run in runs if run.record in due])
     _write_plan(task, stages, costs, execution, earlier)
 
@@ -97,6 +100,7 @@ def run_task(task: Task) -> dict[str, str]:
     estimate = f"; the estimate was {clock(progress.seconds_left())}" if has_estimates else ""
     started = time.monotonic()
     try:
+        due |= take_over(rows, execution, due, progress)
         execution.run_stages(task.urgent(chosen), due, progress)
         execution.run_stages(chosen, due, progress)
         if optimum := task.due_optimum():

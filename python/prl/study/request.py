@@ -31,9 +31,11 @@ from prl.study.problem.request import FILE_NAME, Request, earlier_groups
 from prl.study.problem.study_text import options_of
 from prl.study.running.freshness import write_whole
 from prl.study.running.output_folder import check_output, name_in
+from prl.study.running.reuse import load_stored
 
 Hosts = tuple[Host, ...]
 _RESULTS = Path("results")
+_PROFILE = "default"
 
 
 def listed_studies(options: argparse.Namespace) -> list[Study]:
@@ -41,20 +43,21 @@ def listed_studies(options: argparse.Namespace) -> list[Study]:
     if options.study:
         studies = [load_study(options.study)]
     else:
-        studies = studies_of_profile(load_studies(), load_profile(options.profile).name, cores=1)
+        studies = studies_of_profile(load_studies(), load_profile(options.profile or _PROFILE).name, cores=1)
     _chosen_names("" if options.problem else options.only, studies)
     return studies
 
 
 def load_task(options: argparse.Namespace) -> Task:
     """Raises ValueError, BuildError or prl's Error."""
-    profile = load_profile(options.profile)
+    stored = load_stored(options.reuse.expanduser()) if options.reuse else None
+    profile = load_profile(options.profile or (stored.profile if stored else _PROFILE))
     build = describe_build(options.prl or program())
     hosts = find_hosts(build, options.hostfile)
     folder = profile.name
     if "real_cores" in build.machine:
         folder += f"-as-{build.usable_cores}-cores"
-    task = Task(profile, build, options.output or _RESULTS / folder)
+    task = Task(profile, build, options.output or _RESULTS / folder, stored=stored)
     if options.problem or options.command:
         return _problem_task(task, options, hosts)
     if options.study:
@@ -130,7 +133,8 @@ def _with_study(task: Task, study: Study, only: str) -> Task:
     if paths := [os.path.abspath(path) for path in os.environ.get("PYTHONPATH", "").split(os.pathsep) if path]:
         os.environ["PYTHONPATH"] = os.pathsep.join(paths)
     print(f"checking the options in {study.path}", flush=True)
-    warn_of_design(study)
+    if study.standard:  # Only the standard comparisons assume a kind of scaling.
+        warn_of_design(study)
     with chdir(task.directory):
         study, *used = (_prepared(task, one, is_dry_run=False) for one in task.studies)
         return replace(task, studies=(with_replay_check(study, task.profile, task.build), *used))

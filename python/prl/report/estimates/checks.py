@@ -117,8 +117,9 @@ def _settings(record: Record, differs: set[str], machine_keys: Sequence[str]) ->
         if "envs" not in differs:
             settings |= {option: configuration.get(key) for key, option in _SIZES.items()}
         settings |= {key.replace("_", "-"): value for key, value in configuration.get("hyperparameters", {}).items()}
-    settings["the build"] = [record.get("provenance", {}).get(key) for key in _BUILD]
-    settings["the machine"] = [record.get("machine", {}).get(key) for key in machine_keys]
+    origin = record.get("reused", record)  # A run that was taken over counts for the build that checked it.
+    settings["the build"] = [origin.get("provenance", {}).get(key) for key in _BUILD]
+    settings["the machine"] = [origin.get("machine", {}).get(key) for key in machine_keys]
     return settings
 
 

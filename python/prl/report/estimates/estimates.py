@@ -23,7 +23,7 @@ from prl.report.estimates.quantities import IN_A_ROW, bound_of, can_run, kind_of
 from prl.report.estimates.target_window import WINDOWED, Window, window_of
 from prl.report.records import RecordSet
 from prl.statistics import ROUGH, Estimate, Statistic, bootstrap, interquartile_mean, mean, median
-from prl.study.kinds import COUNT
+from prl.study.kinds import COUNT, SECONDS_TO_TARGET
 from prl.study.planning.comparison import Declaration
 from prl.study.quantities import LOSS_QUANTITIES, QUANTITIES, Function, evaluation_returns
 
@@ -280,6 +280,11 @@ class Estimates:
             sides.append({number: run for number, run in runs.items() if not after or number > after})
         if not all(sides):
             return None
+        if any("reused" in run for runs in sides for run in runs.values()):
+            # Runs that were taken over have no timings, which a missed target would not reveal.
+            if kind == SECONDS_TO_TARGET:
+                return None
+            declaration = replace(declaration, optional=True)
         # Returns from training are never compared with returns from evaluation.
         if kind.from_returns and len({return_key(run) for runs in sides for run in runs.values()}) > 1:
             return None

@@ -35,6 +35,18 @@ def _is_asynchronous(run: Record) -> bool:
     return configuration.get("schedule") == "free-running" or bool(configuration.get("cut_stragglers"))
 
 
+def repeats_bitwise(run: Record) -> bool:
+    """Whether a second training with the same code on the same machine must end with the same parameters."""
+    if run.get("kind") != "train" or "parameters_digest" not in run or run.get("faults", {}).get("ended"):
+        return False
+    return not _is_asynchronous(run) or run["configuration"].get("order") == "round-robin"
+
+
+def _is_copied(*runs: Record) -> bool:
+    """A run that was taken over from stored results agrees with them, but has repeated nothing."""
+    return any("reused" in run for run in runs)
+
+
 def _is_portable(run: Record) -> bool:
     """Whether only prl's own kernels computed the run. PyTorch, MuJoCo, NumPy and GPUs round by the hardware."""
     configuration = run.get("configuration", {})
@@ -59,7 +71,7 @@ def repeated_runs(a: RecordSet, b: RecordSet) -> dict[str, set[int]]:
     same_machine = is_same_machine(a, b)
 
     def repeats(first: Record, second: Record) -> bool:
-        if _is_asynchronous(first):
+        if _is_asynchronous(first) or _is_copied(first, second):
             return False
         return same_machine or (_is_portable(first) and _conditions(first, a) == _conditions(second, b))
 
@@ -93,7 +105,7 @@ def bitwise_repeats(a: RecordSet, b: RecordSet) -> list[tuple[str, bool]]:
     for cell, runs in a.runs.items():
         for number in runs.keys() & b.runs.get(cell, {}).keys():
             first, second = runs[number], b.runs[cell][number]
-            if not (_has_fixed_result(first) and _has_fixed_result(second)):
+            if _is_copied(first, second) or not (_has_fixed_result(first) and _has_fixed_result(second)):
                 continue
             # A command that names no number of workers leaves it to the machine.
             same_conditions = _conditions(first, a, ("workers",)) == _conditions(second, b, ("workers",))

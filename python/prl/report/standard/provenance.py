@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable
 
 from prl.machine_load import RUN_LIMIT
@@ -28,9 +28,20 @@ def command_of(study: StudyResults, run: Record) -> str:
 def commands_table(study: StudyResults) -> Table:
     rows = []
     for run in _planned_runs(study):
-        if run["replicate"] in study.records.runs.get(run["cell"], {}):
-            rows.append(Row([run["cell"], str(run["replicate"]), run["record"], command_of(study, run)]))
-    return Table("commands", ("configuration", "replicate", "record", "command"), rows, "Runs", folder=study.name)
+        if record := study.records.runs.get(run["cell"], {}).get(run["replicate"]):
+            source = record.get("reused", {}).get("from")
+            rows.append(Row([run["cell"], str(run["replicate"]), run["record"], command_of(study, run), source]))
+    columns = ("configuration", "replicate", "record", "command", "taken over from")
+    table = Table("commands", columns, rows, "Runs", folder=study.name)
+    return table if any(table.column(columns[-1])) else table.without(columns[-1])
+
+
+def reused_runs(records: RecordSet, only: str = "") -> Counter[str]:
+    """How many runs of one study, or of all, were taken over from each source."""
+    cells = [cell for cell in records.runs if only in ("", records.study_of(cell))]
+    untimed = [cell for cell in cells if not records.plan["cells"][cell].get("timed")]
+    runs = (run for cell in untimed for run in records.runs[cell].values())
+    return Counter(run["reused"].get("from", "") for run in runs if "reused" in run)
 
 
 def profile_to_repeat(study: StudyResults) -> str:

@@ -17,6 +17,7 @@ from prl.study.planning.quick import QUICK, STOPWATCH_STUDY
 from prl.study.planning.runs import Stage
 from prl.study.planning.study import Study
 from prl.study.running.optimum import Optimum
+from prl.study.running.reuse import StoredResults
 
 
 @dataclass(frozen=True)
@@ -37,6 +38,7 @@ class Task:
     studies: tuple[Study, ...] = ()
     only: tuple[str, ...] = ()  # the studies or STUDY.GROUPs to run; empty for all
     deadline: float = math.inf  # the time.monotonic() after which no run continues
+    stored: StoredResults | None = None  # whose runs are taken over
 
     @property
     def outside(self) -> Study | None:
@@ -92,6 +94,9 @@ class Task:
         return asked | {cell.group for cell in study.cells if cell.control}
 
     def chosen(self, stage: Stage) -> bool:
+        """A call that takes over stored runs omits the timed groups, unless --only names them."""
+        if self.stored and stage.runs[0].cell.timed and f"{stage.study}.{stage.group}" not in self.only:
+            return False
         return any(stage.group in self.chosen_groups(study) for study in self.studies if study.name == stage.study)
 
     def urgent(self, stages: Sequence[Stage]) -> list[Stage]:

@@ -81,8 +81,10 @@ def check_digests(records: Path) -> DigestCheck:
             check.unchecked["with asynchronous workers, whose result is not fixed"] += 1
         elif lacking := {"serial", "digest", "may_differ"} - run["expected"].keys():
             raise RecordError(f"{records}/plan.json is damaged (a run's `expected` lacks {min(lacking)})")
+        elif "reused" in (record := read_run_record(path)):
+            check.unchecked["that were taken over from stored results"] += 1
         else:
-            digest = read_run_record(path).get("parameters_digest", "none")
+            digest = record.get("parameters_digest", "none")
             by_serial_run[run["expected"]["serial"]].append({**run, "digest": digest})
     for runs in by_serial_run.values():
         _check_equivalent_runs(check, runs)

@@ -87,6 +87,7 @@ _TRAINING = _fields(
     optimum=_fields("residual error_bound sweeps largest_value own_bias"),
     replay=_fields("added sampled size added_per_second sampled_per_second samples_per_insert?"),
     faults=_fields("ended replaced segments_begun segments_lost merges_lost"),
+    reused=_fields(texts="from record checked_by", provenance=_BUILD, machine=_MACHINE),
     versions={},
     warnings=[_TEXT],
 )

@@ -67,7 +67,8 @@ def read_json(path: Path, kind: str) -> dict[str, Any]:
 def read_run_record(path: Path) -> dict[str, Any]:
     """A run's record. Raises RecordError if it is torn, foreign or was interrupted."""
     record = read_json(path, "train")
-    missing = [key for key in ("configuration", "provenance", "machine", "steps_per_second", "seconds") if key not in record]
+    timings = () if "reused" in record else ("steps_per_second", "seconds")
+    missing = [key for key in ("configuration", "provenance", "machine", *timings) if key not in record]
     if missing:
         raise RecordError(f"{path} lacks {', '.join(missing)}: no record of the runner")
     if record.get("interrupted"):
@@ -88,9 +89,10 @@ def read_measurement(path: Path, kind: str) -> dict[str, Any]:
 
 def check_provenance(path: Path, record: dict[str, Any], identity: dict[str, Any]) -> None:
     """Raises RecordError if the record says that it comes from other sources or another machine than its name."""
+    record = record.get("reused", record)  # A run that was taken over is named after the build that checked it.
     said = (("provenance", "source_digest"), ("provenance", "instruction_set"), ("machine", "cpu"), ("machine", "caches"))
     for place, key in said:
-        if record[place].get(key) != identity[key]:
+        if record.get(place, {}).get(key) != identity[key]:
             raise RecordError(f"{path} comes from another {'build' if place == 'provenance' else 'machine'}")
 
 
