@@ -75,7 +75,7 @@ def _draw_curves(axes: Axes, records: Mapping[Path, Record], axis: str, each_see
         try:
             at, returns, kind = learning_curve(record, axis)
         except (KeyError, TypeError):
-            raise Error(f"{path} has no returns: give records of prl train") from None
+            raise Error(f"{path} has no returns over {axis}: give records of prl train") from None
         if not at and kind == _ERROR:
             raise Error(f"{path} has no evaluation: train longer, or give a smaller --look-every")
         if not at:

@@ -12,7 +12,7 @@ from small_task import status_of
 from prl.report.records import load_records
 from prl.report.records.repeatable import bitwise_repeats
 from prl.study import reproduce
-from prl.study.running import execution
+from prl.study.running import execution, packing
 from tools import reference
 
 STUDY = """
@@ -165,6 +165,13 @@ def test_a_row_whose_seed_ends_otherwise_is_trained(call, change, capsys, monkey
     path.write_text(json.dumps(record))
     assert call("--reuse", "stored") == NEVER_STORED | CHECKS | {"learn-renamed.2", "learn-renamed.3"}
     assert any("learn-renamed" in line and "not used" in line for line in capsys.readouterr().out.splitlines())
+
+
+def test_runs_that_were_taken_over_can_be_packed_and_taken_over_again(call):
+    call("--reuse", "stored")
+    packing.pack(Path("out/records"), Path("packed.tar.xz"))
+    shutil.rmtree("out")
+    assert call("--reuse", "packed.tar.xz") == CHECKS | {"learn-mine.1"} | {f"learn-arrival.{seed}" for seed in "123"}
 
 
 def test_a_timed_run_is_neither_taken_over_nor_replaced_by_a_stored_one(call):

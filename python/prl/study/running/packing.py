@@ -81,7 +81,7 @@ def _short_accounting(record: dict[str, Any]) -> dict[str, Any]:
 
 def _shared_record(record: dict[str, Any]) -> dict[str, Any]:
     shared = {key: value for key, value in record.items() if key not in _LEFT_OUT}
-    shared["seconds"] = {**record["seconds"], "workers": []}
+    shared["seconds"] = {**record.get("seconds", {}), "workers": []}
     if record.get("accounting"):
         shared["accounting"] = _short_accounting(record)
     # The program's path is the first word, and the record's path follows --record.
