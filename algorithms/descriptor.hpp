@@ -33,6 +33,8 @@ struct Capabilities {
   std::string_view needs_synchronisation = {};
   std::string_view why_not_on_tensors = "only ppo, a2c and vtrace learn from rollouts that stay on the GPU";
   std::string_view why_not_sde = "its loss has no state-dependent deviations";
+  // The algorithm learns from one worker's rollout at a time, into a replay buffer or a table. Others need a full batch.
+  bool takes_single_rollouts = false;
   bool multi_agent = false;
   bool images = false;           // the algorithm can train a CNN
   bool splits_networks = false;  // threads can compute the gradients of separate networks at the same time

@@ -50,7 +50,7 @@ struct LearnerPlan {
   int cut_rows = 0;       // of each environment in a round (core/rollouts/segment.hpp)
   // Whether an environment's last steps may be absent, in rounds that are cut early (core/rollouts/early_cut.hpp).
   bool absent_steps = false;
-  // Of all workers, where a learner takes one worker's segment at a time as its whole batch; otherwise 0.
+  // Of all workers, where a learner takes one worker's segment at a time; otherwise 0.
   int source_environments = 0;
   // Whether normalisation statistics go on from this learner's own and not from those in the parameters. For learners that
   // average asynchronously, whose parameters may be a mixture with the initial ones.
@@ -98,7 +98,7 @@ class Learner {
   virtual std::span<float> parameters() = 0;
 
   // Sums over the segment for normalisation statistics, to be added up over all holders of shards, in place, before ingest().
-  // Empty if there are none. A sole holder needs to call it only if it renumbers the environments for ingest().
+  // Empty if there are none. A sole holder need not call it.
   virtual std::span<double> measure(const SegmentView& /*segment*/) { return {}; }
 
   // Takes the trajectories of this learner's shards. Does not keep the segment.

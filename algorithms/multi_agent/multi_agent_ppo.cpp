@@ -50,13 +50,14 @@ class AgentTrajectories final : public ForwardingLearner {
 
  private:
   SegmentView view_of(const SegmentView& worlds) {
-    return {unfolded_, blocks_.data(), worlds.first() * spec_.agents, worlds.count() * spec_.agents};
+    const SegmentView agents(unfolded_, blocks_.data(), worlds.first() * spec_.agents, worlds.count() * spec_.agents);
+    return agents.from_workers(worlds.workers());
   }
 
   void unfold(const SegmentView& worlds) {
     const SegmentView agents = view_of(worlds);
     for (int world = 0; world < worlds.count(); ++world) {
-      if (worlds.restarted(world)) lose_steps(worlds.first() + world, 1);
+      if (worlds.restarted(world)) lose_steps(worlds.environment(world), 1);
       for (int agent = 0; agent < spec_.agents; ++agent)
         unfold(worlds.trajectory(world), agent, agents.trajectory(world * spec_.agents + agent));
     }
@@ -134,7 +135,6 @@ std::unique_ptr<Learner> make_multi_agent_ppo(const NetworkLayout& layout, const
   LearnerPlan of_agents = plan;
   if (agents > 0) {
     of_agents.environments *= agents;
-    of_agents.source_environments *= agents;
     of_agents.absent_steps = true;
   }
   const SharedParameters* const shared = storage.shared;

@@ -19,19 +19,25 @@ RunningMoments::RunningMoments(const NetworkLayout& layout, float gamma, int env
 
 std::span<double> RunningMoments::measure(const SegmentView& segment, int shards) {
   while (shard_sums_.size() < static_cast<std::size_t>(shards)) shard_sums_.emplace_back(sums_.size());
-  double* const discounted_returns = discounted_returns_.data() + segment.first();
   const auto first_of = [&](long shard) { return static_cast<int>(shard * segment.count() / shards); };
-  parallel_for(shards, [&](int shard) {
+  const auto measure_shard = [&](int shard) {
     const std::span<double> sums = shard_sums_[static_cast<std::size_t>(shard)].span();
     std::ranges::fill(sums, 0.0);
     for (int i = first_of(shard); i < first_of(shard + 1); ++i) {
       const TrajectoryView trajectory = segment.trajectory(i);
       const int steps = present_steps(trajectory.ends, segment.layout().steps);
-      double discounted_return = segment.restarted(i) ? 0.0 : discounted_returns[i];
+      double& kept_return = discounted_returns_[static_cast<std::size_t>(segment.environment(i))];
+      double discounted_return = segment.restarted(i) ? 0.0 : kept_return;
       add_trajectory(trajectory, steps, discounted_return, sums.data());
-      discounted_returns[i] = discounted_return;
+      kept_return = discounted_return;
     }
-  });
+  };
+  if (segment.workers().size() > 1) {
+    // A later shard may continue the environments of an earlier one.
+    for (int shard = 0; shard < shards; ++shard) measure_shard(shard);
+  } else {
+    parallel_for(shards, measure_shard);
+  }
   std::fill(sums_.begin(), sums_.end(), 0.0);
   for (std::size_t shard = 0; shard < static_cast<std::size_t>(shards); ++shard) {
     std::ranges::transform(sums_, shard_sums_[shard].span(), sums_.begin(), std::plus<>());

@@ -21,6 +21,7 @@ Descriptor describe_table(std::string_view name, const Setting& setting) {
                           .decay_steps = static_cast<int>(decay_steps)},
           .capabilities = {.why_not_multi_discrete = needs_discrete,
                            .why_not_continuous = needs_discrete,
+                           .takes_single_rollouts = true,
                            .why_not_module = "it learns a table",
                            .table = true}};
 }

@@ -41,6 +41,7 @@ class TrpoLearner final : public Learner {
   void apply_gradient(ParameterRange range, std::span<const float> gradient, double gradient_square_sum) override;
   void finish_update() override;
   void finish_round() override { ++round_; }
+  void pass_to_round(long finished) override { round_ = finished; }
   void add_state(RunState& state) override;
   // approximate_kl is the exact D of the accepted step, and policy_loss its -L; both are 0 if none was accepted.
   Diagnostics diagnostics() const override;

@@ -36,6 +36,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/rollouts/episode_end.hpp"
@@ -166,13 +167,29 @@ class SegmentView {
             .last_state = field<float>(i, kLastState)};
   }
 
-  // The part that belongs to environments [from, from + count), counted like first().
+  // The part that belongs to environments [from, from + count), counted like first(). It names no workers.
   SegmentView part(int from, int count) const {
-    SegmentView view = *this;
+    SegmentView view = from_workers({});
     view.blocks_ = block(from - first_);
     view.first_ = from;
     view.count_ = count;
     return view;
+  }
+
+  // The same blocks as a batch of equally large rollouts, one from each of `workers`, which must outlive the view.
+  // A worker may occur several times, in the order in which it collected.
+  SegmentView from_workers(std::span<const int> workers) const {
+    SegmentView view = *this;
+    view.workers_ = workers;
+    return view;
+  }
+  // Empty unless from_workers() has named them.
+  std::span<const int> workers() const { return workers_; }
+  // The run's environment whose steps are in trajectory(i).
+  int environment(int i) const {
+    if (workers_.empty()) return first_ + i;
+    const int each = count_ / static_cast<int>(workers_.size());
+    return workers_[static_cast<std::size_t>(i / each)] * each + i % each;
   }
 
   // By the actor of one simulator, for every segment.
@@ -201,6 +218,7 @@ class SegmentView {
   std::byte* blocks_ = nullptr;
   int first_ = 0;
   int count_ = 0;
+  std::span<const int> workers_;
   std::size_t block_bytes_ = 0;
   std::array<std::size_t, SegmentLayout::kFieldCount> offsets_ = {};
 };

@@ -28,6 +28,8 @@ struct CollectionPlan {
   bool slow_start = false;  // making an actor takes long, so threads make theirs at the same time
   std::optional<int> max_lag = {};  // asynchronous actors wait to stay within it (parallel/schedule/lag_gate.hpp)
   ExchangeOrder order = ExchangeOrder::kArrival;  // in which the learner takes asynchronous actors' rollouts
+  int rollouts_per_version = 1;                   // that the learner takes from them before it publishes weights
+  double min_share = 0.0;                         // of each of them (parallel/schedule/share_bound.hpp)
 
   std::size_t segment_bytes() const { return static_cast<std::size_t>(environments) * layout.block_bytes(); }
   std::size_t parameter_bytes() const { return parameter_count * sizeof(float); }

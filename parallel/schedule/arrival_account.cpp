@@ -31,7 +31,8 @@ ArrivalAccount::ArrivalAccount(const CollectionPlan& plan)
 ArrivalAccount::ArrivalAccount(const CollectionPlan& plan, TrajectoryQueues& queues, const ParameterVersions& versions,
                                std::function<void()> wake)
     : ArrivalAccount(plan) {
-  if (plan.max_lag) gate_ = std::make_unique<LagGate>(*plan.max_lag, queues, versions, std::move(wake));
+  if (!plan.max_lag) return;
+  gate_ = std::make_unique<LagGate>(*plan.max_lag, plan.rollouts_per_version, queues, versions, std::move(wake));
 }
 
 void ArrivalAccount::release(TrajectoryQueues& queues, const TrajectoryQueues::Taken& taken) {

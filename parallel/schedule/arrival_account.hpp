@@ -2,8 +2,8 @@
 // and what crossed for them. The same wherever the actors are.
 //
 // In round-robin order the learner takes the actors' rollouts in turn. An actor refills a slot with the version that was
-// current when the learner took that slot, so it collects while the learner learns. With W actors and queues of D
-// slots, the policy lag grows to W D and stays there.
+// current when the learner took that slot, so it collects while the learner learns. With W actors, queues of D slots
+// and B rollouts for each version, the policy lag grows to W D / B and stays there.
 #pragma once
 
 #include <cstdint>
@@ -52,7 +52,7 @@ const CollectionPlan& checked_free_plan(const CollectionPlan& plan, int queue_de
 // The versions that actors in round-robin order may still ask for, and the latest one. It is 0 in the order of arrival.
 inline std::size_t versions_kept(const CollectionPlan& plan, int queue_depth) {
   if (plan.order == ExchangeOrder::kArrival) return 0;
-  return static_cast<std::size_t>(plan.workers) * static_cast<std::size_t>(queue_depth) + 1;
+  return static_cast<std::size_t>(plan.workers / plan.rollouts_per_version) * static_cast<std::size_t>(queue_depth) + 1;
 }
 
 // Of one actor's segment.

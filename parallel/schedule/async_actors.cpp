@@ -24,7 +24,7 @@ AsyncActors::AsyncActors(const CollectionPlan& plan, WorkerPlace place, int queu
                   SharedRegion::bytes_for<Words>(1) +
                   SharedRegion::bytes_for<Account>(static_cast<std::size_t>(plan.workers))),
       versions_(region_, plan.workers, plan.parameter_count, versions_kept(plan, queue_depth)),
-      queues_(region_, plan.workers, queue_depth, free_segment_bytes(plan), plan.order),
+      queues_(region_, plan.workers, queue_depth, free_segment_bytes(plan), plan.order, plan.min_share),
       words_(region_.make<Words>()),
       accounts_(region_.carve<Account>(static_cast<std::size_t>(plan.workers))),
       account_(plan, queues_, versions_),
@@ -49,6 +49,7 @@ void AsyncActors::run_actor(int actor, const ActorFactory& make_actor) {
   Account& account = accounts_[static_cast<std::size_t>(actor)];
   bool restarted = account.starts.load() > 0;
   if (restarted) environments->start_anew(first_step_of_start(account.starts.load()));
+  queues_.join(actor);
   account.ready.store(true);
   words_.rest.ring();
   // The learner works at the same time as all actors.

@@ -7,14 +7,16 @@
 
 namespace prl {
 
-LagGate::LagGate(int max_lag, TrajectoryQueues& queues, const ParameterVersions& versions, std::function<void()> wake)
+LagGate::LagGate(int max_lag, int rollouts_per_version, TrajectoryQueues& queues, const ParameterVersions& versions,
+                 std::function<void()> wake)
     : max_lag_(static_cast<std::size_t>(max_lag)),
+      rollouts_per_version_(static_cast<std::size_t>(rollouts_per_version)),
       queues_(queues),
       versions_(versions),
       wake_(std::move(wake)),
       accounts_(static_cast<std::size_t>(queues.actors())) {
   if (max_lag < 0) throw std::invalid_argument("a bound on the policy lag cannot be negative");
-  permits_.reserve(std::min(max_lag_ + 1, accounts_.size() * queues.depth()));
+  permits_.reserve(std::min((max_lag_ + 1) * rollouts_per_version_, accounts_.size() * queues.depth()));
   for (int actor = 0; actor < queues.actors(); ++actor) queues.permit(actor, 0);
 }
 
@@ -22,7 +24,7 @@ TrajectoryQueues::Taken LagGate::take(const Waiter& waiter) {
   count_waiting(false);
   renew_unused_permits();
   while (true) {
-    give_permits(max_lag_ + 1);
+    give_permits();
     const Permit permit = await_permit(waiter);
     if (has_arrived(permit)) return queues_.oldest_of(permit.actor);
   }
@@ -31,7 +33,8 @@ TrajectoryQueues::Taken LagGate::take(const Waiter& waiter) {
 void LagGate::release(const TrajectoryQueues::Taken& taken) {
   count_waiting(false);
   queues_.release(taken);
-  give_permits(max_lag_);
+  if (!taken.dropped) ++learned_;
+  give_permits();
 }
 
 // The actor with the fewest permits comes first, and equal ones take turns, so that a tight bound starves nobody.
@@ -47,13 +50,13 @@ std::optional<int> LagGate::next_actor() {
   return next;
 }
 
-void LagGate::give_permits(std::size_t most_out) {
+void LagGate::give_permits() {
   const std::size_t out_before = permits_.size();
-  while (permits_.size() < most_out) {
+  while (learned_ + permits_.size() <= next_deadline()) {
     const std::optional<int> actor = next_actor();
     if (!actor) break;
     Account& account = account_of(*actor);
-    permits_.push_back({version() + max_lag_, account.permits_given, *actor});
+    permits_.push_back({next_deadline(), account.permits_given, *actor});
     ++account.permits_given;
     ++account.permits_out;
     queues_.permit(*actor, account.permits_given);
@@ -68,25 +71,33 @@ void LagGate::renew_unused_permits() {
   // Going backwards keeps an actor's deadlines in order, even if it finishes rollouts meanwhile.
   for (std::size_t left = permits_.size(); left > 0; --left) {
     Permit& permit = permits_[left - 1];
-    if (permit.number > queues_.put_by(permit.actor)) permit.deadline = version() + max_lag_;
+    if (permit.number > queues_.put_by(permit.actor)) permit.deadline = next_deadline();
   }
-  std::ranges::sort(permits_, {}, [](const Permit& permit) { return std::tuple(permit.deadline, permit.number); });
+  std::ranges::sort(permits_, {}, [](const Permit& p) { return std::tuple(p.deadline, p.number, p.actor); });
+}
+
+// The permits up to the first one that the learner must not pass over. With a bound of 0 it gains nothing by passing
+// over any, and taking them in order gives the synchronous run.
+std::span<const LagGate::Permit> LagGate::permits_to_choose_from() const {
+  for (std::size_t position = 0; position < permits_.size(); ++position) {
+    if (max_lag_ == 0 || learned_ + position >= permits_[position].deadline) return {permits_.data(), position + 1};
+  }
+  return permits_;
 }
 
 // Removes and returns a permit whose rollout has arrived, or whose actor is gone for good.
 LagGate::Permit LagGate::await_permit(const Waiter& waiter) {
   int actor = 0;
   bool held_back = false;
+  const std::span<const Permit> choices = permits_to_choose_from();
+  const bool at_bound = !choices.empty() && (max_lag_ == 0 || learned_ + choices.size() > choices.back().deadline);
   const auto find_actor = [&] {
-    for (std::size_t position = 0; position < permits_.size(); ++position) {
-      const Permit& permit = permits_[position];
+    const auto late = std::ranges::find(choices, queues_.overdue().value_or(-1), &Permit::actor);
+    for (const Permit& permit : late != choices.end() ? std::span(late, 1) : choices) {
       actor = permit.actor;
       if (has_arrived(permit) || queues_.is_closed(actor)) return true;
-      if (version() + position >= permit.deadline) {
-        held_back = true;
-        break;
-      }
     }
+    held_back = at_bound;
     return false;
   };
   queues_.await_change(find_actor, waiter);

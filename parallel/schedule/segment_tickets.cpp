@@ -11,11 +11,13 @@ std::size_t SegmentTickets::bytes_for(int workers, std::uint64_t most_open) {
          SharedRegion::bytes_for<Words>(1);
 }
 
-SegmentTickets::SegmentTickets(SharedRegion& region, int workers, std::uint64_t most_open, const ExchangeGate& gate)
+SegmentTickets::SegmentTickets(SharedRegion& region, int workers, std::uint64_t most_open, const ExchangeGate& gate,
+                               double min_share)
     : seats_(region.carve<Seat>(static_cast<std::size_t>(workers))),
       slots_(region.carve<Slot>(most_open)),
       words_(region.make<Words>()),
-      gate_(gate) {}
+      gate_(gate),
+      shares_(workers, min_share) {}
 
 void SegmentTickets::draw(Seat& own, const Waiter& waiter) {
   const SharedLockHold held(words_.lock, waiter);
@@ -27,7 +29,11 @@ void SegmentTickets::draw(Seat& own, const Waiter& waiter) {
 
 bool SegmentTickets::begin(int worker, const Waiter& waiter) {
   Seat& own = seat(worker);
-  if (!own.has_ticket.load()) draw(own, waiter);
+  shares_.join(worker);
+  if (!own.has_ticket.load()) {
+    if (shares_.holds_back(worker)) return false;
+    draw(own, waiter);
+  }
   // Sequentially consistent, like the limit and the look at `working` in pause(): one of the two sees the other.
   own.working.store(true);
   if (own.ticket.load() < words_.limit.load() && !words_.ended.load()) {
@@ -47,9 +53,11 @@ void SegmentTickets::finish(int worker, const SegmentReport& report, const Waite
     own.reporting.store(number + 1);
     Slot& next = slot(number);
     next.report = report;
+    shares_.count(worker);
     next.number.store(number + 1);
     count_report(own);
   }
+  words_.opened.ring();
   give_up(worker);
 }
 
@@ -73,6 +81,8 @@ bool SegmentTickets::recover(int worker) {
   const std::uint64_t finished = dead.finished.load();
   dead.lost.store(dead.begun.load() - finished);
   dead.starts.fetch_add(1);
+  shares_.leave(worker);
+  words_.opened.ring();
   give_up(worker);
   return std::exchange(dead.finished_before, finished) < finished;
 }
@@ -91,11 +101,16 @@ void SegmentTickets::give_up(int worker) {
   words_.reported.ring();
 }
 
+bool SegmentTickets::may_try_again(int worker) const {
+  const Seat& own = seat(worker);
+  if (words_.ended.load()) return true;
+  return own.has_ticket.load() ? own.ticket.load() < words_.limit.load() : !shares_.holds_back(worker);
+}
+
 bool SegmentTickets::await_begin(int worker, const Waiter& waiter) {
   while (!begin(worker, waiter)) {
     if (words_.ended.load()) return false;
-    const std::uint64_t ticket = seat(worker).ticket.load();
-    words_.opened.wait([&] { return ticket < words_.limit.load() || words_.ended.load(); }, waiter);
+    words_.opened.wait([&] { return may_try_again(worker); }, waiter);
   }
   return true;
 }
@@ -112,15 +127,18 @@ void SegmentTickets::open_until(std::uint64_t limit) {
 }
 
 bool SegmentTickets::take(SegmentReport& report) {
-  const Slot& next = slot(taken_);
-  if (next.number.load() != taken_ + 1) return false;
-  report = next.report;
+  if (!has_report()) return false;
+  report = slot(taken_).report;
   ++taken_;
   return true;
 }
 
 void SegmentTickets::await_report(const Waiter& waiter) {
-  words_.reported.wait([this] { return slot(taken_).number.load() == taken_ + 1 || words_.ended.load(); }, waiter);
+  words_.reported.wait([this] { return has_report() || words_.ended.load(); }, waiter);
+}
+
+void SegmentTickets::await_report_or_segment(const Waiter& waiter) {
+  words_.reported.wait([this] { return has_report() || may_try_again(0); }, waiter);
 }
 
 void SegmentTickets::pause(const Waiter& waiter) {

@@ -1,8 +1,8 @@
 // Who works on which segment, of workers that each collect, learn and go on by themselves: numbered tickets up to a limit
 // that worker 0 moves, and reports of finished segments in the order in which they were finished. In shared memory.
 //
-// A worker that waits for nobody else but the limit runs freely as long as worker 0 keeps the limit ahead. Worker 0 counts
-// rounds by the reports, and pauses the others while it looks at what they share.
+// A worker runs freely as long as worker 0 keeps the limit ahead and no other worker is overdue (share_bound.hpp).
+// Worker 0 counts rounds by the reports, and pauses the others while it looks at what they share.
 //
 // In round-robin order, worker w of W has the tickets w, w + W, w + 2 W, ..., and reports are taken in the tickets' order.
 //
@@ -18,6 +18,7 @@
 
 #include "core/learner.hpp"
 #include "core/numerics/aligned_buffer.hpp"
+#include "parallel/schedule/share_bound.hpp"
 #include "parallel/transport/doorbell.hpp"
 #include "parallel/transport/exchange_gate.hpp"
 #include "parallel/transport/fault_counts.hpp"
@@ -53,7 +54,8 @@ class SegmentTickets {
 
   // At most `most_open` segments may be open and not reported, and none is open yet. `region` and `gate` must outlive
   // the tickets.
-  SegmentTickets(SharedRegion& region, int workers, std::uint64_t most_open, const ExchangeGate& gate);
+  SegmentTickets(SharedRegion& region, int workers, std::uint64_t most_open, const ExchangeGate& gate,
+                 double min_share = 0.0);
 
   // Any worker, of which each is at one segment at a time: it begins a segment, if its ticket is below the limit, and
   // finishes it or gives it up. They throw what the waiter's watch throws.
@@ -78,6 +80,8 @@ class SegmentTickets {
   // The report of the next segment in the order in which they were finished. Returns false if there is none yet.
   bool take(SegmentReport& report);
   void await_report(const Waiter& waiter);
+  // After begin() has refused worker 0: returns once there is a report or it may try again.
+  void await_report_or_segment(const Waiter& waiter);
   // Reports taken so far.
   std::uint64_t taken() const { return taken_; }
   // Lets none begin any more and returns once nobody but the caller is at one. open_until() goes on. Throws what the
@@ -125,6 +129,8 @@ class SegmentTickets {
     Doorbell reported;
   };
 
+  bool has_report() { return slot(taken_).number.load() == taken_ + 1; }
+  bool may_try_again(int worker) const;
   void draw(Seat& own, const Waiter& waiter);
   void count_report(Seat& reporter);
 
@@ -136,6 +142,7 @@ class SegmentTickets {
   std::span<Slot> slots_;
   Words& words_;
   const ExchangeGate& gate_;
+  ShareBound shares_;
   std::uint64_t taken_ = 0;  // worker 0's
 };
 

@@ -17,14 +17,15 @@ std::size_t TrajectoryQueues::bytes_for(int actors, int depth, std::size_t slot_
 }
 
 TrajectoryQueues::TrajectoryQueues(SharedRegion& region, int actors, int depth, std::size_t slot_bytes,
-                                   ExchangeOrder order)
+                                   ExchangeOrder order, double min_share)
     : depth_(static_cast<std::size_t>(depth)),
       slot_bytes_(round_up_to_cache_line(slot_bytes)),
       queues_(region.carve<Queue>(static_cast<std::size_t>(actors))),
       slots_(region.carve<Slot>(slot_count(actors, depth))),
       storage_(region.carve<std::byte>(slot_count(actors, depth) * slot_bytes_)),
       shared_(region.make<Shared>()),
-      gate_(make_gate(order, actors)) {}
+      gate_(make_gate(order, actors)),
+      shares_(actors, min_share) {}
 
 std::span<std::byte> TrajectoryQueues::await_free(int actor, const Waiter& waiter) {
   Queue& queue = queues_[static_cast<std::size_t>(actor)];
@@ -63,6 +64,7 @@ void TrajectoryQueues::put(int actor, const TrajectoryNote& note) {
 
 void TrajectoryQueues::recover(int actor) {
   queues_[static_cast<std::size_t>(actor)].freed.forget_sleepers();
+  shares_.leave(actor);
   shared_.arrived.ring();  // it may have died before it could
 }
 
@@ -78,6 +80,7 @@ void TrajectoryQueues::permit(int actor, std::uint64_t total) {
 }
 
 int TrajectoryQueues::first_arrival() const {
+  if (const std::optional<int> late = overdue()) return is_empty(*late) ? -1 : *late;
   int first = -1;
   std::uint64_t earliest = 0;
   for (int actor = 0; actor < actors(); ++actor) {
@@ -115,7 +118,11 @@ TrajectoryQueues::Taken TrajectoryQueues::oldest_of(int actor) {
 void TrajectoryQueues::release(const Taken& taken, std::uint64_t next_version) {
   Queue& queue = queues_[static_cast<std::size_t>(taken.actor)];
   slots_[slot_index(taken.actor, queue.released.load())].next_version = next_version;
-  if (taken.dropped) shared_.begun.fetch_sub(1);
+  if (taken.dropped) {
+    shared_.begun.fetch_sub(1);
+  } else {
+    shares_.count(taken.actor);
+  }
   queue.released.fetch_add(1);
   queue.freed.ring();
 }

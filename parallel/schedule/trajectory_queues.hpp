@@ -1,6 +1,7 @@
 // Bounded queues of trajectories from actors to one learner, in shared memory: a ring of slots an actor, written and read
 // in place. A full queue makes its actor wait, an empty set of queues the learner; nothing is dropped. The learner takes
-// the actors' trajectories in the order of an ExchangeGate, unless a LagGate chooses (arrival_account.hpp).
+// the actors' trajectories in the order of an ExchangeGate, unless a LagGate chooses (arrival_account.hpp). While an
+// actor is overdue (share_bound.hpp), the learner takes only that actor's trajectories.
 #pragma once
 
 #include <atomic>
@@ -10,6 +11,7 @@
 #include <span>
 
 #include "core/rollouts/segment.hpp"
+#include "parallel/schedule/share_bound.hpp"
 #include "parallel/transport/doorbell.hpp"
 #include "parallel/transport/exchange_gate.hpp"
 #include "parallel/transport/shared_region.hpp"
@@ -32,11 +34,14 @@ class TrajectoryQueues {
   static std::size_t bytes_for(int actors, int depth, std::size_t slot_bytes);
 
   // `depth` slots of `slot_bytes` an actor, in `region`, which must outlive this.
-  TrajectoryQueues(SharedRegion& region, int actors, int depth, std::size_t slot_bytes, ExchangeOrder order);
+  TrajectoryQueues(SharedRegion& region, int actors, int depth, std::size_t slot_bytes, ExchangeOrder order,
+                   double min_share = 0.0);
 
   int actors() const { return static_cast<int>(queues_.size()); }
   std::size_t depth() const { return depth_; }
 
+  // Actor: says that its environments are made. From then on it owes its share of the rollouts.
+  void join(int actor) { shares_.join(actor); }
   // Actor: waits for a free slot and returns its bytes, or an empty span once end() was called.
   std::span<std::byte> await_free(int actor, const Waiter& waiter);
   // The same without waiting: empty if there is none.
@@ -75,7 +80,8 @@ class TrajectoryQueues {
   void permit_all(std::uint64_t total) {
     for (int actor = 0; actor < actors(); ++actor) permit(actor, total);
   }
-  // Learner: waits for a condition that only put() or close() can make true.
+  std::optional<int> overdue() const { return shares_.overdue(); }
+  // Learner: waits for a condition that only put(), recover() or close() can make true.
   template <typename Condition>
   void await_change(const Condition& condition, const Waiter& waiter) {
     shared_.arrived.wait(condition, waiter);
@@ -112,7 +118,7 @@ class TrajectoryQueues {
   std::size_t slot_index(int actor, std::uint64_t number) const {
     return static_cast<std::size_t>(actor) * depth_ + static_cast<std::size_t>(number % depth_);
   }
-  // The actor whose next trajectories came first; -1 if there are none.
+  // The actor whose next trajectories came first; -1 if there are none, or if they must wait for an overdue actor's.
   int first_arrival() const;
 
   std::size_t depth_;
@@ -122,6 +128,7 @@ class TrajectoryQueues {
   std::span<std::byte> storage_;  // [actors][depth][slot_bytes]
   Shared& shared_;
   std::unique_ptr<ExchangeGate> gate_;
+  ShareBound shares_;
 };
 
 }  // namespace prl

@@ -54,10 +54,10 @@ Demand demand_of_interpreters(const RunConfiguration& c) {
   return {kBytesEach * count, "PyTorch's interpreters", "--workers"};
 }
 
-// In round-robin order every rollout that may be queued has its own version of the weights.
+// In round-robin order every batch that may be queued has its own version of the weights.
 Demand demand_of_queued_weights(const RunConfiguration& c, double network_bytes) {
   const bool keeps_versions = c.in_rotation() && c.central_learner_runs_free();
-  const double copies = keeps_versions ? static_cast<double>(c.workers) * c.queue_depth + 1 : 0.0;
+  const double copies = keeps_versions ? static_cast<double>(c.mode.batches_per_round) * c.queue_depth + 1 : 0.0;
   return {network_bytes * copies, "the weights of round-robin actors", "--queue-depth or --workers"};
 }
 
@@ -80,12 +80,13 @@ void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
   const char* const batch = capacity > 0                     ? "--batch"
                             : settings.contains("minibatch") ? "--minibatch"
                                                              : "--steps-per-round";
+  const bool fills_batches = c.central_learner_runs_free() && c.rollouts_per_batch() > 1;
   const std::initializer_list<Demand> demands = {
       {network * learners * (3 + c.shards), "the network", option_of_network(c)},
       demand_of_interpreters(c),
       {network * c.lag, "delayed parameters", "--lag"},
       demand_of_queued_weights(c, network),
-      {rollouts * (c.queue_depth + (capacity > 0 ? 0 : 1)), "rollouts",
+      {rollouts * (c.queue_depth + (capacity > 0 ? 0 : 1) + (fills_batches ? 1 : 0)), "rollouts",
        c.queue_depth > 1 ? "--steps-per-round or --queue-depth" : "--steps-per-round"},
       {capacity > 0 ? learners * (FrameStore::bytes_for(c.network.image, capacity) + 2 * beside_first_image * capacity)
                     : 0.0,

@@ -35,11 +35,6 @@ class EpisodePhaseWatch {
 // Prints the summary's lines on the lag, if the run has a bound or could have a correction.
 void print_lag(const RunConfiguration& configuration, const TrainingResult& result);
 
-// A warning that names the asynchronous workers that the run hardly learns from, if there are any. They are either much
-// slower than the others, or --on-max-lag drop has discarded nearly all of their steps.
-std::optional<std::string> starvation_warning(const RunConfiguration& configuration, const TrainingResult& so_far,
-                                              bool run_has_ended);
-
 // What a run's summary says about the limit of its learner's threads.
 
 // Prints why each network is left to one thread, if that is so and the run has asked for several learner threads.

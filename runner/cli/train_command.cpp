@@ -185,20 +185,11 @@ int train_in_rounds(const TrainRequest& request, const std::string& actor_place)
     std::optional<TensorBoardLog> board;
     if (!tensorboard.empty()) board.emplace(tensorboard, configuration);
     EpisodePhaseWatch phases(configuration);
-    std::optional<std::string> starvation;
-    const auto warn_of_starvation = [&](const TrainingResult& so_far, bool last) {
-      // The slowest worker is the last to have enough rollouts, so the end of the run may add to a first warning.
-      if (starvation && !last) return;
-      const std::optional<std::string> warning = starvation_warning(configuration, so_far, last);
-      if (warning && warning != starvation) outputs.warn(*warning);
-      starvation = warning;
-    };
     const auto after_round = [&](long done, const TrainingResult& so_far) {
       // Nobody needs the workers any more.
       if (done == configuration.warmup_rounds + configuration.rounds_to_run()) heed_children_no_more();
       warn_if_no_episode_ends(configuration, so_far, false, outputs);
       if (const auto warning = phases.after_round(so_far)) outputs.warn(*warning);
-      warn_of_starvation(so_far, false);
       progress.show(done, so_far);
       if (board) board->after_round(so_far, rounds);
       outputs.after_round(done, so_far, rounds);
@@ -209,7 +200,6 @@ int train_in_rounds(const TrainRequest& request, const std::string& actor_place)
     result.start_up_seconds = start_up_seconds;
     progress.finish();
     warn_if_no_episode_ends(configuration, result, true, outputs);
-    warn_of_starvation(result, true);
     warn_of_missing_actors(configuration, result, outputs);
     if (result.updates == 0 && !result.interrupted) {
       outputs.warn("the run made no update: give more --steps, or lower --learning-starts");

@@ -359,13 +359,18 @@ void add_schedule_options(OptionList& options, RunConfiguration& c, const ModeDe
       .add("--order", choice_of(c.order, {"arrival", "round-robin"}),
            "order in which asynchronous workers exchange; round-robin repeats bitwise, at the slowest worker's pace")
       .of_mode("--order {} is for asynchronous workers: give --schedule async with it, or omit it");
+  options
+      .add("--min-share", value_of(c.min_share),
+           "asynchronous workers wait for one that has less than this fraction of an equal share of the steps; with 0 "
+           "they never wait")
+      .of_mode("--min-share is for asynchronous workers: give --schedule async with it, or omit it");
   options.add("--queue-depth", value_of(c.queue_depth), "rollouts that an asynchronous worker may queue")
       .range(1)
       .of_mode("--queue-depth is for --schedule async with --agreement none: omit it");
   options
       .add("--max-lag", value_of(c.max_lag),
-           "bound on the policy lag of asynchronous workers, in policy versions; each rollout makes one version [no "
-           "bound]")
+           "bound on the policy lag of asynchronous workers, in policy versions; each round makes one version, and "
+           "with dqn, sac or a table each rollout does [no bound]")
       .range(0)
       .of_mode(
           "--max-lag {} bounds the age of the rollouts that asynchronous workers queue for a central learner, and "

@@ -200,6 +200,7 @@ struct RunConfiguration {
   std::optional<int> gpu_number;  // the N of --device cuda:N; empty: the local rank chooses the GPU
   std::optional<int> max_lag;     // in published versions; empty: the policy lag has no bound
   OnMaxLag on_max_lag = OnMaxLag::kWait;
+  double min_share = 0.125;   // of an equal share of the steps (parallel/schedule/share_bound.hpp)
   bool auto_workers = false;  // `workers` and `learner_threads` are then the most that the run may choose
   ExchangeOrder order = ExchangeOrder::kArrival;
   // A run of whole episodes ends once it has taken these steps, and `rounds` is only a bound. 0: it takes all rounds.
@@ -211,7 +212,7 @@ struct RunConfiguration {
 
   std::string_view algorithm() const { return name_of(rule); }
   int steps_per_environment() const { return steps_per_round / environments; }
-  // What is learned from at a time: a round, or one worker's part of it where workers run freely or learn by themselves.
+  // What is learned from at a time: a round, or one worker's part of it.
   int steps_per_segment() const { return steps_per_round / mode.batches_per_round; }
   // Whole episodes a round, all environments together; 0 for rules whose rounds are a fixed number of steps.
   int episodes_per_round() const { return needs_of(rule).episodes; }
@@ -220,6 +221,9 @@ struct RunConfiguration {
   bool has_spent_budget(long steps_taken) const { return step_budget > 0 && steps_taken >= step_budget; }
   // Counted rounds after which the run ends.
   long rounds_to_run() const { return checkpoint.stop_after > 0 ? checkpoint.stop_after : rounds; }
+  // A rotation gives equal shares by itself.
+  double min_share_to_keep() const { return in_rotation() ? 0.0 : min_share; }
+  int rollouts_per_batch() const { return workers / mode.batches_per_round; }
   double merge_rate_or_mean() const { return merge_rate.value_or(1.0 / workers); }
   // The table of modes asks these questions. Other code reads `mode`.
   bool gossips() const { return agreement == Agreement::kGossip; }

@@ -69,10 +69,12 @@ void validate_schedule(const RunConfiguration& c, const ModeDescriptor& mode) {
   require(!c.max_lag || c.publish_weights,
           "--publish-weights false and --max-lag: workers that never get new weights cannot keep a bound on their "
           "lag; give one of them");
+  require(c.min_share >= 0.0 && c.min_share <= 1.0,
+          fmt::format("--min-share is {}: give a number from 0 to 1", c.min_share));
   require(!c.in_rotation() || !c.max_lag,
-          "--order round-robin fixes the policy lag at --workers times --queue-depth: omit it or --max-lag");
+          "--order round-robin fixes the policy lag at --queue-depth rounds: omit it or --max-lag");
   require(!mode.asynchronous || c.environments % c.workers == 0,
-          fmt::format("--schedule async learns from one worker's segment at a time, and {} workers do not divide "
+          fmt::format("--schedule async needs equally large rollouts from all workers, and {} workers do not divide "
                       "{} environments: give a multiple of the workers as --envs",
                       c.workers, c.environments));
 }

@@ -73,7 +73,7 @@ void describe_workers(const RunConfiguration& c, ModeDescriptor& mode) {
   if (mode.asynchronous) {
     mode.batches_per_round = c.workers;
     mode.defining_options = {"schedule", "workers"};
-    take({"order"}, mode);
+    take({"order", "min_share"}, mode);
   }
   if (threads && !mode.asynchronous) take({"grain"}, mode);
   if (mode.collects_on_gpu || c.device == Device::kCuda) take({"gpu_kernels"}, mode);
@@ -171,6 +171,7 @@ void describe_asynchronous(const RunConfiguration& c, ModeDescriptor& mode) {
   refuse_if(mode.central_inference, "central inference is synchronous; use --inference workers", mode);
   take({"publish_weights", "queue_depth", "max_lag"}, mode);
   if (mode.uses_mpi) take({"spawn_actors"}, mode);
+  if (!descriptor_of(c.rule).capabilities.takes_single_rollouts) mode.batches_per_round = 1;
   mode.check_division = check_learner_threads;
   mode.ranks = c.spawn.actors ? 1 : ranks_beside_workers(c, 1);
   mode.first_acting_rank = 1;

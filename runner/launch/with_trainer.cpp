@@ -47,7 +47,9 @@ TrainerInputs inputs_of(const RunConfiguration& c, const NetworkLayout& layout, 
                             .broadcast = c.broadcast,
                             .slow_start = is_hosted(c.environment),
                             .max_lag = c.on_max_lag == OnMaxLag::kWait ? c.max_lag : std::nullopt,
-                            .order = c.order};
+                            .order = c.order,
+                            .rollouts_per_version = c.rollouts_per_batch(),
+                            .min_share = c.min_share_to_keep()};
   return {c, layout, with_threads(module.guarded(environment.actors(setting)), c.threads_per_worker, c.workers),
           environment.batches(setting), plan};
 }

@@ -24,16 +24,15 @@
 namespace prl {
 namespace {
 
-// The learner learns from one worker's segment at a time.
+// To the learner, each batch is a round.
 LearnerPlan plan_of_arrivals(const RunConfiguration& c) {
-  return {.shards = {c.shards, 0, c.shards},
-          .environments = needs_of(c.rule).continued_segments ? c.environments : c.environments / c.workers,
-          .steps = c.steps_per_environment(),
-          .seed = c.seed,
-          .total_rounds = (c.rounds + c.warmup_rounds) * c.workers,
-          .cut_rows = segment_layout(c).cut_rows,
-          .source_environments = c.environments,
-          .on_policy = c.max_lag == 0 && c.publish_weights};
+  const int batches = c.mode.batches_per_round;
+  LearnerPlan plan = learner_plan(c, {c.shards, 0, c.shards});
+  if (!needs_of(c.rule).continued_segments) plan.environments /= batches;
+  plan.total_rounds *= batches;
+  plan.source_environments = c.environments;
+  plan.on_policy = c.max_lag == 0 && c.publish_weights;
+  return plan;
 }
 
 void learn_beside(const TrainerInputs& inputs, std::unique_ptr<SegmentSource> actors, const LearnerMain& learner_main) {
@@ -51,6 +50,8 @@ ActorLearnerTrainer::ActorLearnerTrainer(const RunConfiguration& c, const Networ
       publish_(c.publish_weights),
       max_lag_(c.max_lag),
       actors_(std::move(actors)),
+      batch_actors_(static_cast<std::size_t>(c.rollouts_per_batch())),
+      batch_(batch_actors_.size() > 1 ? segment_layout(c).block_bytes() * area(c.environments, 1) : 0),
       parameters_(layout.parameter_count),
       policy_(parameters_.span().first(layout.acting_count)),
       acting_(publish_ ? 0 : layout.acting_count),
@@ -60,7 +61,7 @@ ActorLearnerTrainer::ActorLearnerTrainer(const RunConfiguration& c, const Networ
       round_(first_round_),
       rounds_left_(c.warmup_rounds + c.rounds_to_run() - rounds_done_before(c)),
       warmup_rounds_left_(c.warmup_rounds - rounds_done_before(c)),
-      pause_charge_(c.workers, usable_cores(job_affinity())) {
+      pause_charge_(c.workers, usable_cores(job_affinity()), c.min_share_to_keep()) {
   start_parameters(c, layout, parameters_.span());
   LearnerStorage storage{parameters_.span(), {}};
   for (int s = 0; s < c.shards; ++s) {
@@ -73,8 +74,12 @@ ActorLearnerTrainer::ActorLearnerTrainer(const RunConfiguration& c, const Networ
   RunState state;
   add_learner_state(state);
   restore_state(c, state);
-  // Its actors begin new episodes.
-  if (c.checkpoint.resumed) learner_->lose_steps(0, c.environments);
+  if (c.checkpoint.resumed) {
+    // Its actors begin new episodes.
+    learner_->lose_steps(0, c.environments);
+    // Annealing follows the run's rounds, whatever batches the saved learner had counted.
+    if (!c.checkpoint.resumed->parameters_only()) learner_->pass_to_round(first_round_ * c.mode.batches_per_round);
+  }
   try {
     actors_->await_start(stop_requested());
   } catch (...) {
@@ -186,18 +191,33 @@ void ActorLearnerTrainer::drop(SegmentSource::Arrival& arrival, RoundOutcome& ou
   actors_->release(arrival);
 }
 
-void ActorLearnerTrainer::learn(const SegmentSource::Arrival& arrival, RoundOutcome& outcome) {
-  const auto actor = static_cast<std::size_t>(arrival.taken.actor);
+// An actor gets its slot back as early as possible, so that it collects while the learner learns.
+bool ActorLearnerTrainer::add_to_batch(const SegmentSource::Arrival& arrival) {
   const SegmentView& segment = arrival.trajectories;
-  std::optional<LoneWorkScope> any_core;
-  if (threads_->threads() == 1) any_core.emplace();
-  learner_->measure(segment);
-  learner_->ingest(SegmentView(segment.layout(), segment.bytes(), continued_ ? segment.first() : 0, segment.count()));
-  outcome.worker_steps[actor] += steps_taken(segment);
-  outcome.environment_steps += steps_taken(segment);
-  outcome.lags.push_back(arrival.lag);
-  // The learner keeps nothing of the segment, so its actor may have the slot back while it learns.
+  batch_actors_[parts_filled_] = arrival.taken.actor;
+  if (batch_actors_.size() == 1) {
+    const SegmentView alone(segment.layout(), segment.bytes(), continued_ ? segment.first() : 0, segment.count());
+    learner_->ingest(alone.from_workers(batch_actors_));
+    actors_->release(arrival);
+    return true;
+  }
+  std::copy_n(segment.bytes(), segment.size_bytes(), batch_.data() + parts_filled_ * segment.size_bytes());
   actors_->release(arrival);
+  if (++parts_filled_ < batch_actors_.size()) return false;
+  parts_filled_ = 0;
+  const SegmentView batch(segment.layout(), batch_.data(), 0, configuration_.environments);
+  learner_->ingest(batch.from_workers(batch_actors_));
+  return true;
+}
+
+void ActorLearnerTrainer::learn(const SegmentSource::Arrival& arrival, RoundOutcome& outcome) {
+  const long steps = steps_taken(arrival.trajectories);
+  outcome.worker_steps[static_cast<std::size_t>(arrival.taken.actor)] += steps;
+  outcome.environment_steps += steps;
+  outcome.lags.push_back(arrival.lag);
+  std::optional<LoneWorkScope> any_core;
+  if (threads_->threads() == 1 && parts_filled_ + 1 == batch_actors_.size()) any_core.emplace();
+  if (!add_to_batch(arrival)) return;
   if (parameters_written_by(*learner_) == nullptr) threads_->run();
   updates_ += learner_->updates_due();
   learner_->finish_round();

@@ -1,9 +1,11 @@
 // The trainer with one central learner and asynchronous actors beside it. A round is as many segments as there are
-// actors, in the run's --order, and the learner takes each as soon as it is there.
-// Segments that are dropped for their lag do not count towards the round.
+// actors, in the run's --order. Segments that are dropped for their lag do not count towards the round.
 //
-// To most rules a segment is the whole of a batch, whichever environments it is from. A rule whose samples reach from one
-// segment into the next is told which environments they are.
+// An on-policy algorithm learns once a round, from a batch of all those segments, which is as large as a synchronous
+// run's. They may have different versions of the policy, and a fast actor may have several of them. An algorithm with a
+// replay buffer or a table learns from each segment as soon as it is there.
+//
+// Source: Espeholt et al., "IMPALA" (2018), section 3.
 #pragma once
 
 #include <exception>
@@ -51,6 +53,8 @@ class ActorLearnerTrainer final : public Trainer {
   void count_collected(const SegmentSource::Arrival& arrival, RoundOutcome& outcome);
   void count_lag_bound(RoundOutcome& outcome);
   void drop(SegmentSource::Arrival& arrival, RoundOutcome& outcome);
+  // Releases the arrival. Returns whether it has completed a batch, which the learner has then ingested.
+  bool add_to_batch(const SegmentSource::Arrival& arrival);
   void learn(const SegmentSource::Arrival& arrival, RoundOutcome& outcome);
 
   const RunConfiguration& configuration_;
@@ -59,6 +63,9 @@ class ActorLearnerTrainer final : public Trainer {
   bool publish_;
   std::optional<int> max_lag_;
   std::unique_ptr<SegmentSource> actors_;
+  std::vector<int> batch_actors_;    // whose segment each part of the batch is
+  std::size_t parts_filled_ = 0;
+  AlignedBuffer<std::byte> batch_;  // empty if a batch is one segment, which is read in its queue
   AlignedBuffer<float> parameters_;
   std::span<float> policy_;                      // the part that actors need
   AlignedBuffer<float> acting_;                  // where no parameters are published: the first ones

@@ -109,7 +109,7 @@ class AsyncLearnersTrainer final : public Trainer {
         statistics_(statistics_range(NetworkLayout(c.network))),
         first_round_(static_cast<std::uint64_t>(rounds_done_before(c))),
         round_(first_round_),
-        pause_charge_(c.workers, usable_cores(job_affinity())) {
+        pause_charge_(c.workers, usable_cores(job_affinity()), c.min_share_to_keep()) {
     try {
       learners_.await_workers();
     } catch (...) {

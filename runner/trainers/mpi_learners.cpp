@@ -141,7 +141,7 @@ void serve_calls(const RunConfiguration& c, const MpiSession& session, const Mpi
   const std::unique_ptr<ExchangeGate> server_gate = make_gate(c.order, c.workers);
   const std::unique_ptr<ExchangeGate> pool_gate = make_gate(c.order, c.workers);
   std::optional<MpiSegmentDesk> desk;
-  if (session.rank() == ranks.desk()) desk.emplace(session, ranks, *server_gate);
+  if (session.rank() == ranks.desk()) desk.emplace(session, ranks, *server_gate, c.min_share_to_keep());
   const std::unique_ptr<MpiStatisticsServer> pool = serve_statistics(c, session, ranks, parameters);
   int taking_turns = server_gate->repeatable() ? c.workers : 0;
   while (!server.all_left() || (desk && !desk->ended()) || taking_turns > 0) {

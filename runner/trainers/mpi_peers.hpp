@@ -86,8 +86,9 @@ inline std::unique_ptr<MpiStatisticsServer> serve_statistics(const RunConfigurat
 // copy does both.
 struct GossipRanks final : MpiPeers {
   GossipRanks(const RunConfiguration& c, const MpiSession& session, const MpiServerRanks& ranks, AsyncLearner& local)
-      : desk(session.rank() == ranks.desk() ? std::make_unique<MpiSegmentDesk>(session, ranks, arrival_gate())
-                                            : nullptr),
+      : desk(session.rank() == ranks.desk()
+                 ? std::make_unique<MpiSegmentDesk>(session, ranks, arrival_gate(), c.min_share_to_keep())
+                 : nullptr),
         pool(serve_statistics(c, session, ranks, local.own())),
         pairs(session, c.graph, local.own(), c.seed,
               [this] { return (desk && desk->poll()) || (pool && pool->poll(arrival_gate())); }) {

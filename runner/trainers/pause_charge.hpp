@@ -7,7 +7,8 @@
 //   T = sum_i f_i / sum_i r_i
 //
 // Workers that share cores get faster as the others come to rest, so T is multiplied by the workers for each core.
-// The pauses never cost more than their waits took.
+// The pauses never cost more than their waits took. A worker that is too slow for --min-share spares the others a wait
+// by finishing during a pause, so the whole wait for it is charged.
 //
 // A run that takes turns (runner/process/turns.hpp) pauses every few rounds, so T would be much of its window. Such a run
 // is timed to be compared with others, and pays its whole waits, as a pipeline does.
@@ -20,7 +21,7 @@ namespace prl {
 
 class PauseCharge {
  public:
-  PauseCharge(int workers, int cores);
+  PauseCharge(int workers, int cores, double min_share = 0.0);
 
   // Forgets the segments and waits so far, as those of a warm-up.
   void reset();
@@ -41,6 +42,7 @@ class PauseCharge {
 
   std::vector<Pace> paces_;  // by worker
   double workers_per_core_;
+  double least_share_of_all_;
   double uncharged_seconds_ = 0.0;
 };
 

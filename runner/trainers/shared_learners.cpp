@@ -79,7 +79,7 @@ LearnerBoard::LearnerBoard(const RunConfiguration& c, std::size_t parameter_coun
                                           SharedRegion::bytes_for<std::atomic<bool>>(1) +
                                           bytes_of_own(c, parameter_count)),
       stored_(region_.make<std::atomic<bool>>(false)),
-      tickets_(region_, c.workers, most_open(c), *model_gate_),
+      tickets_(region_, c.workers, most_open(c), *model_gate_, c.min_share_to_keep()),
       model_(make_model(c, parameter_count, *model_gate_, region_)),
       statistics_(statistics_range(NetworkLayout(c.network))) {
   if (pools_statistics(c)) pool_ = std::make_unique<SharedStatistics>(statistics_.end - statistics_.begin);
@@ -179,7 +179,7 @@ class SharedLearners final : public AsyncLearners {
     const Waiter waiter = waiter_until(stop);
     SegmentTickets& tickets = board_.tickets();
     if (!tickets.begin(0, waiter)) {
-      tickets.await_report(waiter);
+      tickets.await_report_or_segment(waiter);
       return 0.0;
     }
     local_.worker().pass_to_segment(tickets.ticket_of(0));

@@ -40,7 +40,10 @@ bool MpiActorLink::take_messages() {
   const auto is_done = [&](Message message) { return std::find(done.begin(), done.end(), message) != done.end(); };
   if (is_done(kWeights) && buffers_ == LinkBuffers::kInPlace) versions_.release(actor_);
   if (is_done(kAnswer)) answered_seconds_ = monotonic_seconds();
-  if (starting()) state_ = State::kIdle;
+  if (starting()) {
+    state_ = State::kIdle;
+    queues_.join(actor_);
+  }
   const bool complete = requests_[kAnswer] == MPI_REQUEST_NULL && requests_[kTrajectories] == MPI_REQUEST_NULL;
   if (state_ != State::kActing || !complete) return true;
   state_ = answer_.flag != 0 ? State::kIdle : State::kGivenUp;

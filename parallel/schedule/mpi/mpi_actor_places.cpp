@@ -79,6 +79,7 @@ void MpiActorPlaces::bury(int actor, std::unique_ptr<MpiActorLink>& link) {
   place.line.reset();
   // What it had sent may be there already.
   link->take_messages();
+  queues_.recover(actor);
   const bool left = link->ended();
   if (link->acting()) lost_.fetch_add(1);
   place.fruitless = link->finished() > 0 ? 0 : place.fruitless + 1;

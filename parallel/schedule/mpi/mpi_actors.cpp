@@ -40,7 +40,7 @@ MpiActors::MpiActors(const CollectionPlan& plan, int queue_depth, MpiSession& se
               ParameterVersions::bytes_for(plan.workers, plan.parameter_count, versions_kept(plan, queue_depth)) +
                   TrajectoryQueues::bytes_for(plan.workers, queue_depth, free_segment_bytes(plan))),
       versions_(region_, plan.workers, plan.parameter_count, versions_kept(plan, queue_depth)),
-      queues_(region_, plan.workers, queue_depth, free_segment_bytes(plan), plan.order),
+      queues_(region_, plan.workers, queue_depth, free_segment_bytes(plan), plan.order, plan.min_share),
       account_(plan, queues_, versions_, [&session] { session.ring(session.rank()); }),
       links_(static_cast<std::size_t>(plan.workers)) {}
 

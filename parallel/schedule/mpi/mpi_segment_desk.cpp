@@ -6,8 +6,13 @@
 
 namespace prl {
 
-MpiSegmentDesk::MpiSegmentDesk(const MpiSession& session, const MpiServerRanks& ranks, const ExchangeGate& gate)
-    : session_(session), works_(static_cast<std::size_t>(ranks.workers), 1), begun_(works_.size(), 0), gate_(gate) {
+MpiSegmentDesk::MpiSegmentDesk(const MpiSession& session, const MpiServerRanks& ranks, const ExchangeGate& gate,
+                               double min_share)
+    : session_(session),
+      works_(static_cast<std::size_t>(ranks.workers), 1),
+      begun_(works_.size(), 0),
+      gate_(gate),
+      shares_(ranks.workers, min_share) {
   queue_.reserve(works_.size());
 }
 
@@ -19,6 +24,8 @@ bool MpiSegmentDesk::poll() {
   const SegmentCall call = calls.take(worker);
   switch (call.request) {
     case SegmentRequest::kBegin:
+      shares_.join(worker);
+      if (begun_[static_cast<std::size_t>(worker)] > 0) shares_.count(worker);
       works(worker) = 0;
       queue_.push_back(worker);
       break;
@@ -43,7 +50,7 @@ bool MpiSegmentDesk::poll() {
 bool MpiSegmentDesk::begin_if_open(int worker) {
   std::uint64_t& begun = begun_[static_cast<std::size_t>(worker)];
   const std::uint64_t ticket = gate_.next_segment(worker, begun, tickets_);
-  if (!ended_ && ticket >= limit_) return false;
+  if (!ended_ && (ticket >= limit_ || shares_.holds_back(worker))) return false;
   answer(worker, kSegmentAnswerTag, !ended_, ticket);
   if (ended_) return true;
   ++tickets_;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "parallel/agree/server/mpi_server_messages.hpp"
+#include "parallel/schedule/share_bound.hpp"
 #include "parallel/transport/exchange_gate.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
 
@@ -36,7 +37,7 @@ struct SegmentAnswer {
 class MpiSegmentDesk {
  public:
   // `session` and `gate` must outlive it.
-  MpiSegmentDesk(const MpiSession& session, const MpiServerRanks& ranks, const ExchangeGate& gate);
+  MpiSegmentDesk(const MpiSession& session, const MpiServerRanks& ranks, const ExchangeGate& gate, double min_share);
 
   // Takes one call if one has come. Returns whether it did.
   bool poll();
@@ -55,6 +56,7 @@ class MpiSegmentDesk {
   std::vector<int> queue_;   // workers that ask for one, the first to ask first
   std::vector<std::uint64_t> begun_;  // segments, by worker
   const ExchangeGate& gate_;
+  ShareBound shares_;
   std::uint64_t tickets_ = 0;
   std::uint64_t limit_ = 0;
   bool charged_ = true;

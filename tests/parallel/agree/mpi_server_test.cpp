@@ -187,7 +187,7 @@ void segments_by_message(const MpiSession& session, MpiCheck& check, int workers
   const bool desk_rank = session.rank() == ranks.rank_of(0);
   if (session.rank() > ranks.rank_of(0)) return check(true, "has no part in it");
   if (desk_rank) {
-    MpiSegmentDesk desk(session, ranks, arrival_gate());
+    MpiSegmentDesk desk(session, ranks, arrival_gate(), 0.0);
     int left = 0;
     while (!desk.ended() || left < workers - 1) {
       session.waiting().until([&] { return desk.poll() || has_left(session, left); });
