@@ -28,7 +28,8 @@ class LagGate {
  public:
   // The gate must be made before any actor starts, and `queues` and `versions` must outlive it. The optional `wake` is
   // called after permits were given. Throws std::invalid_argument for a negative bound.
-  LagGate(int max_lag, int rollouts_per_version, TrajectoryQueues& queues, const ParameterVersions& versions, std::function<void()> wake = {});
+  LagGate(int max_lag, int rollouts_per_version, TrajectoryQueues& queues, const ParameterVersions& versions,
+          std::function<void()> wake = {});
 
   // Waits for the oldest finished rollout that makes no other one late. The version that the earlier rollouts complete
   // must have been published. Throws what the waiter's watch throws.
@@ -44,7 +45,7 @@ class LagGate {
  private:
   struct Permit {
     std::uint64_t deadline = 0;
-    std::uint64_t number = 0;    // counts the rollouts of one actor, from 0
+    std::uint64_t number = 0;  // counts the rollouts of one actor, from 0
     int actor = 0;
   };
   struct Account {

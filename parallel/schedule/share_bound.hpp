@@ -42,7 +42,9 @@ class ShareBound {
 
   Seat& seat(int worker) const { return seats_[static_cast<std::size_t>(worker)]; }
   double rollouts() const { return static_cast<double>(rollouts_.load()); }
-  bool is_overdue(int worker) const { return seat(worker).present.load() && seat(worker).deadline.load() <= rollouts(); }
+  bool is_overdue(int worker) const {
+    return seat(worker).present.load() && seat(worker).deadline.load() <= rollouts();
+  }
 
   double period_;
   SharedRegion region_;

@@ -280,6 +280,7 @@ Json record_json(const std::string& command, const RunConfiguration& c, const Ma
   json["communication"] = communication_json(result.communication);
   if (mode.collects_on_gpu || c.network.device != Device::kCpu) json["gpu"] = gpu_record_json(c, result);
   json["staleness"] = staleness_json(result);
+  if (mode.asynchronous) json["worker_steps"] = result.window.worker_steps;
   for (const LagBoundCounts& worker : result.lag_bound) {
     json["lag_bound"].push_back({{"learned_steps", worker.learned_steps},
                                  {"dropped_steps", worker.dropped_steps},

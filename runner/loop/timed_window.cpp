@@ -1,17 +1,11 @@
 #include "runner/loop/timed_window.hpp"
 
+#include <algorithm>
+#include <functional>
+
 #include "core/accounting/time_account.hpp"
 
 namespace prl {
-namespace {
-
-template <typename Number>
-void add_by_worker(const std::vector<Number>& of_round, std::vector<Number>& sums) {
-  sums.resize(of_round.size());
-  for (std::size_t worker = 0; worker < sums.size(); ++worker) sums[worker] += of_round[worker];
-}
-
-}  // namespace
 
 TimedWindow TimedWindow::open() {
   take_role(ThreadRole::kLeader);
@@ -35,8 +29,8 @@ void TimedWindow::add_round(const RoundOutcome& outcome, const Trainer& runner) 
   seconds += outcome.seconds.total();
   ++rounds;
   environment_steps += outcome.environment_steps;
-  add_by_worker(outcome.worker_steps, worker_steps);
-  add_by_worker(outcome.worker_collect_seconds, worker_collect_seconds);
+  worker_steps.resize(outcome.worker_steps.size());
+  std::ranges::transform(worker_steps, outcome.worker_steps, worker_steps.begin(), std::plus<>());
   collect.add_round(outcome.worker_collect_seconds);
   thread_gradient_bytes += runner.thread_bytes_of_update() * static_cast<std::uint64_t>(runner.updates_of_round());
 }

@@ -18,7 +18,6 @@ struct TimedWindow {
   bool worker_died = false;  // its account ends at its death
   bool after_warm_up = false;
   std::vector<long> worker_steps = {};
-  std::vector<double> worker_collect_seconds = {};
 
   // Makes the calling thread the leader, and begins the timed span (core/accounting/run_accounts.hpp).
   static TimedWindow open();

@@ -4,6 +4,7 @@
 #include <numeric>
 #include <vector>
 
+#include "algorithms/normalisation/running_moments.hpp"
 #include "algorithms/returns/explained_variance.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/owned_learner.hpp"
@@ -88,4 +89,19 @@ TEST_CASE("Explained variance ignores an offset, and constant returns have none"
   }
   CHECK(halved.value().value_or(0.0) == Approx(0.75));
   CHECK_FALSE(constant.value().has_value());
+}
+
+TEST_CASE("A batch continues each worker's discounted returns, wherever its rollouts lie") {
+  prl::NetworkSpec spec = prl::test::network_spec(1, 2, prl::ActionKind::kDiscrete, {8}, false, prl::Activation::kTanh);
+  spec.normalise_rewards = true;
+  prl::RunningMoments moments(prl::NetworkLayout(spec), 0.5F, 3);
+  const prl::test::Blocks blocks({.steps = 1, .observation_size = 1, .action_size = 1}, 3);
+  for (int i = 0; i < 3; ++i) {
+    blocks.view().trajectory(i).rewards[0] = static_cast<float>(2 << i);
+    blocks.view().trajectory(i).ends[0] = 0;
+  }
+  const std::vector<int> workers{2, 0, 2};
+  moments.measure(blocks.view().from_workers(workers), GENERATE(1, 3));
+  const std::span<const double> returns = moments.discounted_returns();
+  CHECK(std::vector(returns.begin(), returns.end()) == std::vector{4.0, 0.0, 0.5 * 2 + 8});
 }

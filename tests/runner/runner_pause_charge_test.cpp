@@ -12,6 +12,13 @@ TEST_CASE("a straggler's segment in a pause costs what all workers together need
   CHECK(charge.add_segment(1, 8.0, 6.0) == Approx(0.75 / 1.125));
 }
 
+TEST_CASE("the whole wait is charged for a straggler that is too slow for its least share") {
+  PauseCharge charge(2, 2, 0.125);
+  charge.add_segment(0, 1.0, 0.0);
+  charge.add_wait(6.0);
+  CHECK(charge.add_segment(1, 100.0, 6.0) == 6.0);
+}
+
 TEST_CASE("equal workers that are all busy throughout a wait pay the whole of it, and never more") {
   for (const int cores : {4, 1}) {
     PauseCharge charge(4, cores);

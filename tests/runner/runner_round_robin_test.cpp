@@ -56,19 +56,19 @@ Weights trained_by_workers(RunConfiguration c) {
   return trained;
 }
 
-// One worker's environments and a learner, which the serial loops drive by hand.
+// Some environments, by default one worker's, and a learner, which the serial loops drive by hand.
 class SerialPart {
  public:
-  SerialPart(const RunConfiguration& c, int worker)
+  SerialPart(const RunConfiguration& c, int worker, int environments = kRotatingEnvironments)
       : layout_(c.network),
         parameters_(layout_.parameter_count),
         gradient_(layout_.parameter_count),
-        blocks_(segment_layout(c), kRotatingEnvironments),
-        first_(worker * kRotatingEnvironments),
-        actor_({.layout = layout_, .seed = c.seed, .step_cost = {}}, first_, kRotatingEnvironments) {
+        blocks_(segment_layout(c), environments),
+        first_(worker * environments),
+        actor_({.layout = layout_, .seed = c.seed, .step_cost = {}}, first_, environments) {
     initialise_parameters(layout_, c.seed, parameters_.span());
-    const LearnerPlan plan{{},     kRotatingEnvironments, kRotatingSteps,
-                           c.seed, c.rounds * c.workers,  segment_layout(c).cut_rows};
+    const long batches = c.rounds * c.environments / environments;
+    const LearnerPlan plan{{}, environments, kRotatingSteps, c.seed, batches, segment_layout(c).cut_rows};
     learner_ = make_learner(c.rule, layout_, plan, {parameters_.span(), {gradient_.span()}});
   }
 
@@ -77,7 +77,7 @@ class SerialPart {
 
   const SegmentView& collect(const Weights& acting) {
     const std::atomic<bool> stop{false};
-    const SegmentView own(blocks_.view().layout(), blocks_.view().bytes(), first_, kRotatingEnvironments);
+    const SegmentView own(blocks_.view().layout(), blocks_.view().bytes(), first_, blocks_.view().count());
     actor_.collect(acting.data(), own, stop);
     return blocks_.view();
   }
@@ -88,8 +88,8 @@ class SerialPart {
     return gradient_.span();
   }
 
-  void step(std::span<const float> gradient, int rollouts_before) {
-    learner_->pass_to_round(rollouts_before);
+  void step(std::span<const float> gradient, int batches_before) {
+    learner_->pass_to_round(batches_before);
     learner_->apply_gradient({0, gradient.size()}, gradient, square_sum(gradient));
     learner_->finish_update();
   }
@@ -157,15 +157,15 @@ TEST_CASE("two workers that gossip add what they learned to the last average") {
   CHECK(trained_by_workers(c) == average);
 }
 
-TEST_CASE("IMPALA's actors act with the version at which their slot was last taken") {
+TEST_CASE("IMPALA's actors fill one batch, with the version at which their slots were last taken") {
   RunConfiguration c = rotating_run<VtraceSetting>(Agreement::kNone, GENERATE(1, 3));
   c.queue_depth = GENERATE(1, 2);
-  SerialPart central(c, 0);
-  std::vector<Weights> versions{central.weights()};
-  in_serial_rotation(c, [&](SerialPart& actor, int rollout) {
-    const auto acting = static_cast<std::size_t>(std::max(0, rollout - c.workers * c.queue_depth));
-    central.step(central.gradient_of(actor.collect(versions[acting])), rollout);
-    versions.push_back(central.weights());
-  });
+  SerialPart all(c, 0, c.environments);
+  std::vector<Weights> versions{all.weights()};
+  for (int round = 0; round < c.rounds; ++round) {
+    const auto acting = static_cast<std::size_t>(std::max(0, round - c.queue_depth));
+    all.step(all.gradient_of(all.collect(versions[acting])), round);
+    versions.push_back(all.weights());
+  }
   CHECK(trained_by_workers(c) == versions.back());
 }

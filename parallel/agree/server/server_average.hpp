@@ -1,14 +1,15 @@
-// The synchronous parameter server: members learn by themselves from the same parameters theta and meet at a server, which
-// adds the mean of what they have made of them,
+// Parameter averaging at a synchronous server: members learn by themselves from the same parameters theta, by default for
+// one rollout each, and the server adds the mean of what they have made of them,
 //
 //   theta <- theta + 1/N  sum over members i of (theta_i - theta),      theta_i <- theta on every member
 //
 // where theta are the parameters as of the last meeting and theta_i member i's own, after its updates.
 //
 // Source: the synchronous Q-learning on a parameter server of document D2 (section 4.1), whose local step is the members'
-// learning rule; with one step between meetings it is the gradient averaging of Dean et al., "Large scale distributed deep
-// networks" (NIPS 2012), with several it is local SGD (Stich, ICLR 2019). Deviations: none. The sum is in double
-// precision and in member order, so its bits do not depend on what carries the parameters; one member alone keeps its own.
+// learning rule, and local SGD (Stich, ICLR 2019). It equals gradient averaging only with one step of plain SGD between
+// synchronisations. Here each member has an optimiser of its own, and PPO takes many steps on one rollout, so it is not
+// a server that sums gradients; all-reduce computes that. The sum is in double precision and in member order, so its
+// bits do not depend on what carries the parameters; one member alone keeps its own.
 //
 // The server is no process of its own: member 0 serves all of the parameters, or, with S shards, members 0 .. S - 1 a range
 // of them each.

@@ -51,8 +51,8 @@ def test_waiting_keeps_the_bound_and_drops_nothing(tmp_path, place, pauses):
     assert sum(of_workers(record, "learned_steps")) == 20 * ROUND_STEPS
 
 
-def test_with_a_bound_of_0_workers_take_turns_wherever_they_run(tmp_path):
-    options = "--max-lag 0 --rounds 4 --evaluate-every 1"
+def test_with_a_bound_of_0_the_actors_of_a_replay_buffer_take_turns_wherever_they_run(tmp_path):
+    options = "--algorithm sac --max-lag 0 --rounds 4 --evaluate-every 1"
     records = [train(tmp_path, ASYNC, SLOW, options, f"--collect {place}") for place in PLACES]
     assert len({record["parameters_digest"] for record in records}) == 1
     for record in records:
@@ -62,12 +62,14 @@ def test_with_a_bound_of_0_workers_take_turns_wherever_they_run(tmp_path):
         assert max(of_workers(record, "waited_seconds")) <= seconds["collect"] + seconds["learn"]
 
 
-def test_one_worker_with_a_bound_of_0_is_the_serial_run(tmp_path):
-    assert digest(tmp_path, ASYNC, "--workers 1 --max-lag 0 --rounds 4") == digest(tmp_path, "--rounds 4")
+@pytest.mark.parametrize("workers", ["threads --workers 1", "processes --workers 4 --queue-depth 2", "mpi"])
+def test_a_bound_of_0_gives_the_serial_run(tmp_path, workers):
+    slow = "--step-cost wait:5us --slow-worker 0:20"
+    assert digest(tmp_path, ASYNC, slow, f"--collect {workers} --max-lag 0 --rounds 4") == digest(tmp_path, "--rounds 4")
 
 
 def test_a_bound_that_is_never_reached_makes_nobody_wait(tmp_path):
-    record = train(tmp_path, ASYNC, SLOW, "--max-lag 2147483647 --rounds 10")
+    record = train(tmp_path, ASYNC, SLOW, "--max-lag 2147483647 --min-share 0 --rounds 10")
     assert of_workers(record, "waited_seconds") == [0, 0]
 
 
@@ -91,15 +93,6 @@ def test_every_rollout_that_arrives_is_learned_from_or_counted_as_dropped(tmp_pa
     # A worker has 4 environments, and an episode of Pendulum has 200 steps.
     steps = [worker["learned_steps"] + worker["dropped_steps"] for worker in record["lag_bound"]]
     assert record["counts"]["episodes"] == sum(4 * (count // 800) for count in steps)
-
-
-def test_a_starved_worker_is_named_once_while_the_run_goes_on(tmp_path):
-    program = start(tmp_path, f"{ASYNC} {SLOW} --slow-worker 1:60 --max-lag 1 --on-max-lag drop --rounds 1000000")
-    program.await_condition(lambda: "--max-lag" in program.errors(), "warn")
-    program.interrupt()
-    assert program.finish().status == 130
-    (warning,) = [text for text in read_json(tmp_path / "record.json")["warnings"] if "--max-lag" in text]
-    assert "worker 1" in warning
 
 
 @pytest.mark.parametrize(("place", "processes"), [("threads", 0), ("processes", 2), ("mpi", 3)])

@@ -1,12 +1,12 @@
 """--order round-robin: one seed has one digest and one learning curve, however the workers are placed or delayed.
 
-tests/runner/runner_rotation_test.cpp checks the order itself against serial code.
+tests/runner/runner_round_robin_test.cpp checks the order itself against serial code.
 """
 
 import os
 
 import pytest
-from program import ROOT, Program, expect_usage_error, read_json, run, small, train
+from program import ROOT, Program, digest, expect_usage_error, read_json, run, small, train
 from workloads import NORMALISE
 
 pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
@@ -48,6 +48,22 @@ def test_placement_and_delays_change_nothing(tmp_path, options, has_mpi):
     if has_mpi:
         shards = "--server-shards 2" if "server" in options else ""
         assert repeatable_part(train(tmp_path, options, RUN, "--collect mpi", shards)) == expected
+
+
+@pytest.mark.parametrize(
+    ("options", "workers", "depth"),
+    [
+        (f"{PPO} --lag-correction decoupled --shards 2", "mpi --workers 2", 1),
+        (f"{PPO} --recurrent true", "threads --workers 8", 2),
+        (f"--algorithm a2c {NORMALISE}", "processes --workers 4", 1),
+        (f"--algorithm mappo --env simple_spread_v4 {NORMALISE}", "threads --workers 2", 1),
+    ],
+)
+def test_any_number_of_actors_is_the_serial_run_with_a_lag_of_the_queues_depth(tmp_path, options, workers, depth):
+    options += " --rounds 5 --anneal-learning-rate true"
+    record = train(tmp_path, options, ROTATION, f"--collect {workers} --queue-depth {depth}")
+    assert record["parameters_digest"] == digest(tmp_path, options, f"--lag {depth}")
+    assert max(row["lag"] for row in record["staleness"]) == depth
 
 
 @pytest.mark.parametrize("mode", ["", "--agreement hogwild", "--agreement server --agree-every 5"])

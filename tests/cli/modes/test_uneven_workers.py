@@ -99,7 +99,7 @@ def test_a_run_that_is_cut_short_saves_what_was_learned(tmp_path, mode, how):
 @pytest.mark.parametrize("mode", [THREADS, MPI, f"{PROCESSES} --agreement gossip", f"{MPI} --agreement server"])
 def test_a_late_worker_explores_as_the_whole_run_does(tmp_path, mode):
     """Without learning, the greedy action for one observation never changes, so any other action is exploration."""
-    options = "--algorithm dqn --learning-rate 0 --epsilon-start 1 --epsilon-end 0 --epsilon-steps 320"
+    options = "--algorithm dqn --learning-rate 0 --epsilon-start 1 --epsilon-end 0 --epsilon-steps 320 --min-share 0"
     size = "--envs 2 --steps-per-round 32 --rounds 25"
     train(tmp_path, f"{UNEVEN}:Late --env-arg lead=400", options, size, ASYNC, mode)
     after_first_rollout = (tmp_path / "actions").read_text()[16:]
@@ -107,22 +107,36 @@ def test_a_late_worker_explores_as_the_whole_run_does(tmp_path, mode):
     assert len(set(after_first_rollout[::2])) == len(set(after_first_rollout[1::2])) == 1
 
 
-SLOW = "--step-cost wait:200us --slow-worker 1:1000 --envs 2 --steps-per-round 2 --rounds 400 --algorithm a2c"
+SLOW = "--step-cost wait:20us --slow-worker 1:500 --envs 2 --steps-per-round 2 --rounds 200 --algorithm a2c"
 SLOW += " --preset default"
 
 
-@pytest.mark.parametrize("mode", [THREADS, f"{PROCESSES} --agreement hogwild", f"{MPI} --agreement gossip"])
-def test_a_worker_that_contributes_next_to_nothing_is_named(tmp_path, mode):
-    (warning,) = train(tmp_path, SLOW, ASYNC, mode)["warnings"]
-    assert "worker 1 " in warning
-    assert ("--schedule sync" if "gossip" in mode else "--order round-robin") in warning
+def shares(record):
+    steps = record["worker_steps"]
+    return [count * len(steps) / sum(steps) for count in steps]
 
 
-def test_a_slow_worker_0_is_named_although_the_others_wait_for_it(tmp_path):
-    (warning,) = train(tmp_path, SLOW, ASYNC, THREADS, "--agreement hogwild --slow-worker 0:1000 --rounds 45")[
-        "warnings"
-    ]
-    assert "worker 0 " in warning
+@pytest.mark.parametrize(
+    "mode",
+    [
+        THREADS,
+        f"{PROCESSES} --algorithm dqn",
+        f"{MPI} --max-lag 1000",
+        f"{THREADS} --max-lag 1 --on-max-lag drop",
+        f"{THREADS} --agreement hogwild --slow-worker 0:500",
+        f"{PROCESSES} --agreement hogwild",
+        f"{MPI} --agreement server",
+        f"{MPI} --agreement gossip",
+    ],
+)
+def test_no_worker_has_less_than_an_eighth_of_an_equal_share(tmp_path, mode):
+    # One rollout may be under way when the run ends.
+    assert min(shares(train(tmp_path, SLOW, ASYNC, mode))) >= 1 / 8 - 2 / 200
+
+
+@pytest.mark.parametrize("mode", [THREADS, f"{PROCESSES} --agreement gossip", f"{MPI} --agreement server"])
+def test_a_larger_share_can_be_asked_for(tmp_path, mode):
+    assert min(shares(train(tmp_path, SLOW, ASYNC, mode, "--min-share 0.5 --rounds 60"))) >= 0.5 - 2 / 60
 
 
 @pytest.mark.parametrize("mode", [THREADS, MPI])
@@ -134,7 +148,7 @@ def test_a_stale_last_merge_does_not_undo_the_policy(tmp_path, mode):
         options,
         ASYNC,
         mode,
-        "--agreement server --merge-rate 1 --learning-rate 0.01",
+        "--agreement server --merge-rate 1 --learning-rate 0.01 --min-share 0",
         "--evaluation-action sampled --final-episodes 50 --evaluation-envs 1",
     )
     assert record["final_evaluation"]["mean"] > 3.5  # chance earns 2, and the best policy 4
@@ -153,7 +167,3 @@ def test_workers_that_rarely_synchronise_save_the_variance_of_all_samples(tmp_pa
     size = "--envs 2 --steps-per-round 128 --rounds 40 --normalise-observations true"
     variance = saved_parameters(tmp_path, f"{UNEVEN}:Shifted", size, mode)[-2]
     assert variance == pytest.approx(26, rel=0.05)
-
-
-def test_equal_shares_get_no_warning(tmp_path):
-    assert train(tmp_path, SLOW, ROTATION, THREADS, "--slow-worker 1:30 --rounds 30")["warnings"] == []

@@ -35,6 +35,7 @@ UNUSUAL_VALUES = {
     "learner_from": "kept",
     "max_lag": "2",
     "merge_rate": "0.3",
+    "min_share": "0.5",
     "order": "round-robin",
     "publish_weights": "false",
     "queue_depth": "2",

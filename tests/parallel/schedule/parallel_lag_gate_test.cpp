@@ -11,13 +11,15 @@ using namespace prl;
 namespace {
 
 struct ScriptedRun {
-  ScriptedRun(int actors, int depth, int max_lag)
+  ScriptedRun(int actors, int depth, int max_lag, int batch = 1, double min_share = 0.0)
       : region("a test", ParameterVersions::bytes_for(actors, 1) + TrajectoryQueues::bytes_for(actors, depth, 1)),
         versions(region, actors, 1),
-        queues(region, actors, depth, 1, ExchangeOrder::kArrival),
-        gate(max_lag, queues, versions, [this] { move_fast_actors(); }),
+        queues(region, actors, depth, 1, ExchangeOrder::kArrival, min_share),
+        gate(max_lag, batch, queues, versions, [this] { move_fast_actors(); }),
+        rollouts_per_version(batch),
         acting(static_cast<std::size_t>(actors)),
         learned(static_cast<std::size_t>(actors)) {
+    for (int actor = 0; actor < actors; ++actor) queues.join(actor);
     versions.publish(parameters);
   }
 
@@ -51,7 +53,7 @@ struct ScriptedRun {
       largest_lag = std::max(largest_lag, static_cast<int>(versions.published() - 1 - taken.note.version));
       ++learned[static_cast<std::size_t>(taken.actor)];
       gate.release(taken);
-      versions.publish(parameters);
+      if ((rollout + 1) % rollouts_per_version == 0) versions.publish(parameters);
     }
   }
 
@@ -59,6 +61,7 @@ struct ScriptedRun {
   ParameterVersions versions;
   TrajectoryQueues queues;
   LagGate gate;
+  int rollouts_per_version;
   std::vector<float> parameters = {0.0F};
   std::vector<std::optional<std::uint64_t>> acting;  // the version of each actor's rollout under way
   std::vector<int> learned;
@@ -81,19 +84,35 @@ TEST_CASE("the learner waits for a slow actor only once in N + 1 rollouts") {
   }
 }
 
+TEST_CASE("with batches of B rollouts, the learner waits for a slow actor once in (N + 1) B rollouts") {
+  ScriptedRun run(3, 1, 4, 3);
+  run.learn(60);
+  CHECK(run.largest_lag == 4);
+  CHECK(run.learned[0] >= 4);
+  CHECK(run.learned[0] <= 5);
+}
+
+TEST_CASE("a slow actor keeps its least share under a loose bound on the lag") {
+  ScriptedRun run(2, 1, 1000, 2, 0.25);
+  run.learn(81);
+  CHECK(run.learned[0] == 10);
+}
+
 TEST_CASE("no order of arrivals breaks the bound on the lag or starves an actor") {
+  const int batch = GENERATE(1, 4);
+  const double min_share = GENERATE(0.0, 0.9);
   for (const int max_lag : {0, 1, 2, 5, 11}) {
     for (const int depth : {1, 3}) {
       CAPTURE(max_lag, depth);
       std::mt19937 random(static_cast<unsigned>(max_lag + depth));
-      ScriptedRun run(4, depth, max_lag);
+      ScriptedRun run(4, depth, max_lag, batch, min_share);
       run.is_fast = [&](int actor) { return static_cast<int>(random() % 4) <= actor; };
       run.while_learner_waits = [&] {
         for (int actor = 0; actor < 4; ++actor) run.finish(actor);
       };
       run.learn(80);
       CHECK(run.largest_lag <= max_lag);
-      for (const int rollouts : run.learned) CHECK(rollouts >= 80 / (max_lag + 4));
+      for (const int rollouts : run.learned) CHECK(rollouts >= 80 / ((max_lag + 1) * batch + 3));
     }
   }
 }
