@@ -1,8 +1,8 @@
 // Actors that run freely beside one learner, in threads or forked processes: each acts with the latest parameters that the
 // learner has published when it begins a segment, and queues the segment's trajectories. Nobody waits for anybody but at
-// a queue that is full or empty, and for an actor that is overdue (share_bound.hpp). The policy that acted may be older than the learner's by the time that it learns: the
-// difference, in versions, is the lag (Espeholt et al., "IMPALA" (2018), section 3). A plan with a max_lag adds the waits
-// of lag_gate.hpp.
+// a queue that is full or empty, and for an actor that is overdue (share_bound.hpp). The policy that acted may be older
+// than the learner's by the time that it learns: the difference, in versions, is the lag (Espeholt et al., "IMPALA"
+// (2018), section 3). A plan with a max_lag adds the waits of lag_gate.hpp.
 //
 // The order of arrivals depends on timing, so a run repeats only in round-robin order (arrival_account.hpp).
 //
