@@ -21,7 +21,7 @@ ShareBound::ShareBound(int workers, double min_share)
 void ShareBound::join(int worker) {
   Seat& own = seat(worker);
   if (own.present.load()) return;
-  own.deadline.store(rollouts() + period_);
+  own.deadline.store(rollouts() + period_ - 1.0);
   own.present.store(true);
 }
 

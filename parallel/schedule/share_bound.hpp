@@ -1,8 +1,8 @@
 // Keeps every living asynchronous worker from falling silent (--min-share).
 //
 // With W workers and a least share s of an equal one, each worker owes one in every P = W / s rollouts. Its deadline,
-// counted in the rollouts of all workers, begins at P and moves on by P with each rollout of its own. The others wait
-// while a deadline has passed. A worker that is k times as slow as the others delivers one in k (W - 1) + 1 rollouts,
+// counted in the rollouts of all workers, begins at P - 1 and moves on by P with each rollout of its own. The others
+// wait while a deadline is reached. A worker that is k times as slow as the others has one in k (W - 1) + 1 rollouts,
 // so it holds nobody back as long as k <= 1 / s.
 //
 // A worker owes nothing from its death until its successor is ready.

@@ -62,7 +62,7 @@ def test_with_a_bound_of_0_the_actors_of_a_replay_buffer_take_turns_wherever_the
         assert max(of_workers(record, "waited_seconds")) <= seconds["collect"] + seconds["learn"]
 
 
-@pytest.mark.parametrize("workers", ["threads --workers 1", "processes --workers 4 --queue-depth 2", "mpi"])
+@pytest.mark.parametrize("workers", ["threads", "processes --workers 4 --queue-depth 2", "mpi"])
 def test_a_bound_of_0_gives_the_serial_run(tmp_path, workers):
     slow = "--step-cost wait:5us --slow-worker 0:20"
     assert digest(tmp_path, ASYNC, slow, f"--collect {workers} --max-lag 0 --rounds 4") == digest(tmp_path, "--rounds 4")

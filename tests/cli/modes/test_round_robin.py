@@ -54,7 +54,7 @@ def test_placement_and_delays_change_nothing(tmp_path, options, has_mpi):
     ("options", "workers", "depth"),
     [
         (f"{PPO} --lag-correction decoupled --shards 2", "mpi --workers 2", 1),
-        (f"{PPO} --recurrent true", "threads --workers 8", 2),
+        (f"{PPO} --recurrent lstm", "threads --workers 8", 2),
         (f"--algorithm a2c {NORMALISE}", "processes --workers 4", 1),
         (f"--algorithm mappo --env simple_spread_v4 {NORMALISE}", "threads --workers 2", 1),
     ],

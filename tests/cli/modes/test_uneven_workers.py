@@ -120,7 +120,7 @@ def shares(record):
     "mode",
     [
         THREADS,
-        f"{PROCESSES} --algorithm dqn",
+        f"{PROCESSES} --algorithm dqn --env CartPole-v1",
         f"{MPI} --max-lag 1000",
         f"{THREADS} --max-lag 1 --on-max-lag drop",
         f"{THREADS} --agreement hogwild --slow-worker 0:500",

@@ -94,7 +94,7 @@ TEST_CASE("with batches of B rollouts, the learner waits for a slow actor once i
 
 TEST_CASE("a slow actor keeps its least share under a loose bound on the lag") {
   ScriptedRun run(2, 1, 1000, 2, 0.25);
-  run.learn(81);
+  run.learn(80);
   CHECK(run.learned[0] == 10);
 }
 

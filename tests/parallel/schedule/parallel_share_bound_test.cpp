@@ -4,6 +4,7 @@
 
 #include "parallel/schedule/segment_tickets.hpp"
 #include "parallel/schedule/share_bound.hpp"
+#include "parallel/schedule/trajectory_queues.hpp"
 #include "tests/support/catch2.hpp"
 
 using namespace prl;
@@ -49,7 +50,7 @@ TEST_CASE("a worker that is eight times as slow holds nobody back") {
 TEST_CASE("a far slower worker has an eighth of an equal share") {
   TickingRun run(GENERATE(2, 16), kEighth);
   run.tick(1000, 100);
-  CHECK(run.fast_rollouts + 10 == 10 * 8 * run.workers + 1);
+  CHECK(run.fast_rollouts + 10 == 10 * 8 * run.workers);
 }
 
 TEST_CASE("with a least share of 0 nobody waits") {
@@ -70,7 +71,7 @@ TEST_CASE("a dead worker holds nobody back, and its successor owes nothing for t
   run.bound.leave(0);
   run.tick(100, 1000);
   run.bound.join(0);
-  run.tick(16, 1000);
+  run.tick(15, 1000);
   CHECK(run.waits == 0);
   CHECK(run.bound.overdue() == 0);
 }
@@ -83,7 +84,25 @@ TEST_CASE("learners get no ticket while another is overdue, until that one dies"
   REQUIRE(tickets.begin(1, {}));
   int finished = 0;
   for (; tickets.begin(0, {}); ++finished) tickets.finish(0, {}, {});
-  CHECK(finished == 4);
+  CHECK(finished == 3);
   tickets.recover(1);
   CHECK(tickets.begin(0, {}));
+}
+
+TEST_CASE("the learner takes no other rollout while an actor is overdue, until that one dies") {
+  SharedRegion region("a test", TrajectoryQueues::bytes_for(2, 1, 1));
+  TrajectoryQueues queues(region, 2, 1, 1, ExchangeOrder::kArrival, 0.5);
+  queues.join(0);
+  queues.join(1);
+  int taken = 0;
+  int taken_before_wait = 0;
+  const auto let_die = [&] {
+    taken_before_wait = taken;
+    queues.recover(1);
+  };
+  for (; taken < 20; ++taken) {
+    queues.put(0, {});
+    queues.release(queues.take({0.0, let_die}));
+  }
+  CHECK(taken_before_wait == 3);
 }
