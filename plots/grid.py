@@ -130,7 +130,6 @@ class Doubts:
     exceeds_cores: bool
     has_other_updates: bool
     timed_other_rounds: bool
-    has_smaller_batches: bool
 
 
 def _doubts(grid: Grid, point: Point) -> Doubts:
@@ -138,23 +137,18 @@ def _doubts(grid: Grid, point: Point) -> Doubts:
     sides = [grid.study.records.runs[cell] for cell in (speedup.subject, speedup.baseline)]
     updates = [median(map(updates_per_step, runs.values())) for runs in sides]
     round_counts = {run["counts"]["rounds"] for runs in sides for run in runs.values()}
-    own, serial = (next(iter(runs.values()))["configuration"] for runs in sides)
-    # A round of asynchronous PPO has a batch for each worker, so the same rounds have more steps.
-    is_asynchronous = point.mode == "asynchronous"
-    learns_from_rollouts = is_asynchronous and "learning_starts" not in own["hyperparameters"]
     return Doubts(
         point,
         exceeds_cores=speedup.bound is not None and speedup.value > speedup.bound,
         has_other_updates=max(updates) > SAME_WORK * min(updates),
-        timed_other_rounds=differ_in_length(*sides) and not (is_asynchronous and len(round_counts) == 1),
-        has_smaller_batches=learns_from_rollouts and own["steps_per_round"] < grid.workers * serial["steps_per_round"],
+        timed_other_rounds=differ_in_length(*sides) and len(round_counts) > 1,
     )
 
 
 def doubts(grid: Grid) -> list[Doubts]:
     """The doubts about each speedup that has any."""
     found = (_doubts(grid, point) for point in grid.points)
-    return [entry for entry in found if entry != Doubts(entry.point, False, False, False, False)]
+    return [entry for entry in found if entry != Doubts(entry.point, False, False, False)]
 
 
 def _repeated_run(grid: Grid, point: Point, run: Record) -> str:

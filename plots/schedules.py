@@ -1,4 +1,4 @@
-"""The phases of a synchronous and a pipelined round, and what emulated stragglers cost."""
+"""The phases and batches of each schedule's rounds, and what emulated stragglers cost."""
 
 from __future__ import annotations
 
@@ -7,7 +7,10 @@ import math
 import numpy as np
 
 from prl.records import Record
+from prl.report.records.migrate import batches_per_round
+from prl.report.results import StudyResults
 from prl.study.kinds import MICROSECONDS, SECONDS, TIME_RATIO, TIME_SHARE, measures
+from prl.study.planning.table import Values
 from prl.thread_traits import work_seconds
 
 
@@ -50,3 +53,13 @@ def step_microseconds(record: Record) -> float:
     if "threads" not in record.get("accounting", {}):
         return math.nan
     return float(1e6 * work_seconds(record)["steps"] / record["counts"]["environment_steps"])
+
+
+def environments(study: StudyResults, row: Values) -> int:
+    return int(study.runs(row["cell"])[0]["configuration"]["environments"])
+
+
+def batch_steps(study: StudyResults, row: Values) -> int:
+    """The steps from which the learner learns at a time."""
+    configuration = study.runs(row["cell"])[0]["configuration"]
+    return int(configuration["steps_per_round"]) // batches_per_round(configuration)

@@ -53,7 +53,7 @@ TASKS = {
     # V-trace's correction matters on this task only with a long lag, large steps and a target that is hard to hold.
     "learning/vtrace/impala": f"--algorithm vtrace --preset stable {_CART_POLE} --evaluation-action sampled "
     f"--stop-at-return 300 --steps 300000 --evaluate-every 10 {_ROTATION} --workers 4 --queue-depth 8 "
-    "--learning-rate 0.004",
+    "--learning-rate 0.007",
     "learning/reinforce": f"--algorithm reinforce --preset baseline {_SAMPLED} --evaluate-every 1",
     "learning/trpo": f"--algorithm trpo --preset zoo {_SAMPLED} --evaluate-every 1",
     "learning/dqn": f"--algorithm dqn --preset stable {_CART_POLE} --evaluate-every 1 --stop-at-return 200 "

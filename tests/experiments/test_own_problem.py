@@ -56,24 +56,22 @@ def test_the_study_uses_its_budget_and_says_what_does_not_fit(task_for, seconds,
     assert not Path("out").exists()
 
 
-def test_only_weak_scaling_and_asynchronous_actors_grow_the_round_and_every_replicate_has_its_seed(task_for):
+def test_only_weak_scaling_grows_the_round_and_every_replicate_has_its_seed(task_for):
     runs = runs_of(task_for("--budget", "2h", "--seed", "7"))
     assert {run.cell.group for run in runs} == {"strong", "weak", "learning"}
     for run in runs:
         options = typed(run.arguments)
         sizes = [int(options.get(name, 0)) for name in ("--envs", "--steps-per-round", "--minibatch")]
-        has_actors = options.get("--schedule") == "async" and "--agreement" not in options
-        factor = run.cell.workers if run.cell.scaling == "weak" or has_actors else 0
+        factor = run.cell.workers if run.cell.scaling == "weak" else 0
         assert sizes == [16 * factor, 2048 * factor, 0]
         assert ("--stagger-resets" in options) == (run.cell.scaling == "weak")
         assert int(options["--seed"]) == 6 + run.replicate
 
 
-def test_asynchronous_actors_are_evaluated_about_as_often_as_the_serial_run(task_for):
+def test_asynchronous_actors_are_evaluated_as_often_as_the_serial_run(task_for):
     trainings = [typed(run.arguments) for run in runs_of(task_for("--budget", "2h")) if run.cell.group == "learning"]
-    steps = {int(options["--evaluate-every"]) * int(options.get("--steps-per-round", 2048)) for options in trainings}
-    assert any("--steps-per-round" in options for options in trainings)
-    assert max(steps) < 2 * min(steps)
+    assert any(options.get("--schedule") == "async" for options in trainings)
+    assert len({options["--evaluate-every"] for options in trainings}) == 1
 
 
 def test_only_modes_with_stale_rollouts_correct_their_lag(task_for):

@@ -108,14 +108,14 @@ def test_every_learner_of_the_grid_has_the_serial_batch_and_is_evaluated_after_t
     for group in ("grid_pendulum", "grid_cheetah", "grid_python"):
         batches = set()
         evaluated_after = set()
-        for mode, batches_a_round in (("serial", 1), ("asynchronous-2", 2)):
+        for mode in ("serial", "asynchronous-2"):
             cell = cells[f"workers.{group}-{mode}"]
             options = " ".join(f"--{name} {value}" for name, value in (cell["options"] | {"rounds": 1}).items())
             record = expected_digests.record_of_run(PRL, f"{options} --final-episodes 0")
             sizes = record["configuration"]
-            batches.add((sizes["environments"] / batches_a_round, sizes["steps_per_round"] / batches_a_round))
-            if training := stored_steps._training_of(cell):
-                evaluated_after.add(int(typed(training.split())["--evaluate-every"]) * sizes["steps_per_round"])
+            batches.add((sizes["environments"], sizes["steps_per_round"]))
+            training = stored_steps._training_of(cell)
+            evaluated_after.add(int(typed(training.split())["--evaluate-every"]) * sizes["steps_per_round"])
         assert len(batches) == len(evaluated_after) == 1
 
 

@@ -65,11 +65,12 @@ def test_noise_fails_no_check_and_an_impossible_speedup_does(records, row, speed
 def test_a_speedup_above_its_bound_or_with_other_work_is_doubted(records):
     set_speeds(records, "threads-2", 2.1)
     records.runs[f"{TASK}-mpi-2"][1]["counts"]["updates"] *= 2
-    records.runs[f"{TASK}-asynchronous-2"][1]["configuration"]["steps_per_round"] //= 2
+    for count in ("rounds", "environment_steps", "updates"):
+        records.runs[f"{TASK}-asynchronous-2"][1]["counts"][count] *= 4
     doubts = {entry.point.mode: entry for entry in grid.doubts(grid_of(records))}
     assert doubts.keys() == {"threads", "mpi", "asynchronous"}
     assert doubts["threads"].exceeds_cores and doubts["mpi"].has_other_updates
-    assert doubts["asynchronous"].has_smaller_batches
+    assert doubts["asynchronous"].timed_other_rounds
     assert markdown_text("grid", {"results": Results(records)}).count("Distrust") == 3
 
 

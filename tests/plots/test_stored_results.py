@@ -53,6 +53,17 @@ def test_the_stored_default_run_keeps_the_estimates_of_its_retired_studies(refer
     assert moved.value == reference.earlier["whole_training.tuning_speedup:tuning-best/tuning-preset"]["value"]
 
 
+def test_actors_that_once_needed_their_own_sizes_fail_no_check(reference):
+    assert not reference.by_id("workers.speedup:grid_cheetah-asynchronous-2/grid_cheetah-serial").faults
+    assert not reference.by_id("schedules.asynchronous_steps:convergence-free-large/convergence-lock-step-even").faults
+
+
+def test_each_actors_rollout_was_a_batch_until_records_had_a_least_share(reference):
+    configuration = reference.studies["schedules"].runs("learning-stable-free-running")[0]["configuration"]
+    assert migrate.batches_per_round(configuration) == 4
+    assert migrate.batches_per_round(configuration | {"min_share": 0.125}) == 1
+
+
 def test_the_first_plans_get_their_commands_from_the_records():
     with opened(STORED / "f21396c9/records.tar.xz") as results:
         run = next(run for run in results.plan["runs"] if run["cell"] == "as_is.serial")

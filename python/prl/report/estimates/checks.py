@@ -132,6 +132,7 @@ def difference_faults(
     definitions: Sequence[dict[str, Any]], pairs: Iterable[tuple[Record, Record]], differs: set[str]
 ) -> list[str]:
     """Flags undeclared differences between a configuration and its baseline, in the plan or in their records."""
+    differs = differs.union(definitions[0].get("also_differs", ()))
     sides = []
     for first, second in pairs:
         # A run across hosts is meant to have other cores than one on a single host.

@@ -138,6 +138,15 @@ def _add_studies(plan: Plan, folder: Path) -> None:
             _remove_study(plan, name)
 
 
+def _allow_sizes_of_actors(plan: Plan) -> None:
+    """Asynchronous actors needed their own sizes for their baseline's batch, which today's study files do not declare."""
+    for cell in plan["cells"].values():
+        is_asynchronous = cell["options"].get("schedule") in ("async", "free-running")
+        is_built_in = plan["studies"].get(cell["study"], {}).get("built_in")
+        if is_built_in and is_asynchronous and cell["agreement"] == "none":
+            cell["also_differs"] = ["envs", "steps-per-round", "evaluate-every"]
+
+
 def _moved_function(name: str) -> str:
     """Today's name of a function of the suite, or `name` if it is gone. Only modules in plots/ are imported."""
     found = re.fullmatch(r"plots\.(?:studies\.(\w+)([\w.]*)|verdicts\.\w+):(\w+)", name)
@@ -197,6 +206,7 @@ def _to_version_2(plan: Plan, folder: Path) -> None:
     _complete_cells(plan)
     _move_cells(plan)
     _add_studies(plan, folder)
+    _allow_sizes_of_actors(plan)
     _upgrade_comparisons(plan)
     _add_commands(plan, folder)
     _add_endings(plan, folder)
@@ -240,6 +250,13 @@ def study_data(source: str) -> dict[str, Any]:
     for table in _tables_in(data.get("table")):
         table.pop("experiment", None)
     return data
+
+
+def batches_per_round(configuration: dict[str, Any]) -> int:
+    """A central on-policy learner's batches in a round. Before records had `min_share`, each actor's rollout was one."""
+    if configuration["schedule"] == "free-running" and "min_share" not in configuration:
+        return int(configuration["workers"])
+    return 1
 
 
 def _is_drawn_by_prl(figure: Path) -> bool:

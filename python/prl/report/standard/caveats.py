@@ -64,12 +64,7 @@ def of_learning(group: Group, cell: Cell) -> list[str]:
 
 
 def _is_resized(cell: Cell, baseline: Cell) -> bool:
-    ours = [cell.configuration.get(size, 0) for size in _SIZES]
-    theirs = [baseline.configuration.get(size, 0) for size in _SIZES]
-    # An asynchronous learner's batch is one worker's rollout, so the sizes per worker may match instead.
-    if cell.configuration.get("schedule") == "free-running" and [size / cell.workers for size in ours] == theirs:
-        return False
-    return ours != theirs
+    return any(cell.configuration.get(size, 0) != baseline.configuration.get(size, 0) for size in _SIZES)
 
 
 def _environments_per_worker(cell: Cell) -> float:

@@ -34,9 +34,10 @@ def command_for(group: Group, cell: Cell) -> str:
         return train_command(options_of_run(group.records, cell.name))
     given = study_options(group)
     timing_only = [name for name in _OF_A_TIMING if name not in given or name == "seed"]
-    # `--env` may have shortened the rounds of blocking steps. An asynchronous mode needs its own sizes.
+    # `--env` may have shortened the whole group's rounds of blocking steps. A cell's own size of a round stays.
     is_shortened = cell.record.get("blocking_share") and "steps-per-round" not in given
-    if is_shortened and cell.configuration.get("schedule") != "free-running":
+    round_sizes = {side.configuration.get("steps_per_round") for side in (cell, group.baseline_of(cell))}
+    if is_shortened and len(round_sizes) == 1:
         timing_only.append("steps-per-round")
     options = options_of_run(group.records, cell.name, without=timing_only)
     for name in options.keys() & _OF_A_TIMING:

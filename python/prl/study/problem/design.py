@@ -15,7 +15,6 @@ from prl.options import given
 from prl.study.machine.build import Build
 from prl.study.machine.hosts import Host
 from prl.study.machine.software import missing_memory_for_module, missing_software
-from prl.study.planning.configuration import whole_number
 from prl.study.planning.placeholders import fill
 from prl.study.planning.runner_check import Refused, ask_runner
 from prl.study.problem.modes import (
@@ -26,7 +25,6 @@ from prl.study.problem.modes import (
     most_blocking_workers,
     weak_scaling_options,
     with_gpu_learner,
-    with_serial_batches,
 )
 from prl.study.problem.probe import Probe
 from prl.study.problem.sizing import (
@@ -146,11 +144,6 @@ def _training_group(trainings: Trainings) -> Group:
     if not trainings.with_serial:
         del group.cells["serial"]
         group.keys["seconds"] = round(trainings.total_seconds / trainings.seeds, 1)
-    every = whole_number(trainings.evaluation["evaluate-every"])
-    for mode in trainings.modes:
-        if every and mode.batches_per_round > 1:
-            # Longer rounds must not make the evaluations rarer.
-            group.cells[f"{mode.name}-{{workers}}"]["evaluate-every"] = max(1, every // mode.batches_per_round)
     return group
 
 
@@ -175,7 +168,6 @@ class Design:
         cores = self._build.physical_cores
         blocking = blocking_share(self._probe.workload)
         modes = candidates(environments, cores, self._mpi_cores, counts, self._build.modes, steps_block=blocking > 0)
-        modes = with_serial_batches(modes, self._probe.configuration)
         if takes_lag_correction(self._probe.configuration, given(words_of(self._probe.options))):
             modes = [replace(mode, corrects_lag=mode.form.overlaps) for mode in modes]
         if self._build.gpus and "--device" not in given(words_of(self._probe.options)):
@@ -308,7 +300,6 @@ class Design:
             wanted = training_modes(self._probe, self._usable(modes), self._main_place)
         seconds = self._budget.left(_PLANNED_SHARE) - timing_seconds
         whole = self._probe.for_trainings
-        wanted = with_serial_batches(wanted, whole.configuration)
         trainings = fit_trainings(whole, wanted, seconds) or fit_exact_training(whole, wanted, seconds)
         self.trainings = trainings
         if trainings is None:

@@ -11,7 +11,6 @@ from prl import scaling_rule
 from prl.advice.workload import Workload
 from prl.modes import (
     ALL_REDUCE,
-    ASYNCHRONOUS,
     BY_NETWORK,
     INTERPRETER_START_SECONDS,
     LAG_CORRECTION,
@@ -70,7 +69,6 @@ class Mode:
     weak: bool = False
     cores: float = math.inf  # the cores that the mode can use
     corrects_lag: bool = False
-    sizes_per_worker: tuple[tuple[str, int], ...] = ()  # options that are multiplied by the workers
 
     @property
     def words(self) -> list[str]:
@@ -100,11 +98,7 @@ class Mode:
         options = {"collect": self.place, **options_of(form_options(self.place, self.form).split())}
         if self.corrects_lag:
             options["lag-correction"] = LAG_CORRECTION
-        return options | {key: f"{{{size}*workers}}" for key, size in self.sizes_per_worker}
-
-    @property
-    def batches_per_round(self) -> int:
-        return self.workers if self.sizes_per_worker else 1
+        return options
 
     @property
     def asynchronous(self) -> bool:
@@ -143,15 +137,6 @@ def weak_scaling_options(profile: Record, options: Options) -> Options:
     sizes = scaling_rule.growing_sizes(profile["configuration"])
     grown = {key: f"{{{size}*workers}}" for key, size in sizes.items()}
     return grown | scaling_rule.added_options(profile, given(words_of(options)))
-
-
-def with_serial_batches(modes: Sequence[Mode], configuration: Record) -> list[Mode]:
-    """An asynchronous learner takes one worker's rollout as a batch, so each worker gets the serial run's sizes."""
-    if "learning_starts" in configuration["hyperparameters"]:
-        # Batches from a replay buffer have the same size in every mode.
-        return list(modes)
-    sizes = tuple(scaling_rule.growing_sizes(configuration).items())
-    return [replace(mode, sizes_per_worker=sizes) if mode.form == ASYNCHRONOUS else mode for mode in modes]
 
 
 def _strong_counts(cores: int, environments: int) -> list[int]:

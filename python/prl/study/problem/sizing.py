@@ -54,7 +54,7 @@ class Timings:
     def seconds(self, mode: Mode) -> float:
         workload = self.probe.workload
         filling_seconds = (int(self.probe.steady_options["warmup-rounds"]) - 1) * workload.collect_seconds
-        return filling_seconds + mode.seconds(workload, mode.batches_per_round * (1 + self.rounds(mode.weak)))
+        return filling_seconds + mode.seconds(workload, 1 + self.rounds(mode.weak))
 
     @property
     def pass_seconds(self) -> float:

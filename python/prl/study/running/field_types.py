@@ -48,7 +48,7 @@ _HYPERPARAMETERS = _fields(
 _CONFIGURATION = _fields(
     "workers agents environments envs steps steps_per_round rounds warmup_rounds seed shards server_shards batch pool "
     "local_updates agree_every lag queue_depth threads_per_worker learner_threads slow_factor slow_worker? "
-    "solved_return? cut_stragglers? max_lag? epochs minibatch",
+    "solved_return? cut_stragglers? max_lag? min_share epochs minibatch",
     "algorithm environment preset collect inference agreement schedule graph codec step_cost reset_cost",
     hyperparameters=_HYPERPARAMETERS,
     evaluation=_fields("every_rounds episodes final_episodes look_every stop_at_error", "action"),

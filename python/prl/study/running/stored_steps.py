@@ -34,19 +34,6 @@ def _tasks() -> dict[str, Any]:
     return tomllib.loads((FOLDER / "grid_targets.toml").read_text(encoding="utf-8"))
 
 
-def _evaluation_of(options: Mapping[str, str], of_serial_run: str) -> str:
-    """The options that evaluate a row after the same steps as the serial run, or '' if its rounds are too long."""
-    words = of_serial_run.split()
-    if options.get("schedule") == "async" and options["algorithm"] == "ppo":
-        # Each worker adds one of the serial run's batches to a round.
-        place = words.index("--evaluate-every") + 1
-        rounds, remainder = divmod(int(words[place]), int(options["workers"]))
-        if remainder:
-            return ""
-        words[place] = str(rounds)
-    return " ".join(words)
-
-
 def _training_of(cell: Mapping[str, Any]) -> str:
     """The options of a whole training that learns as this cell of a plan does, or '' if none can be compared."""
     if not is_in_grid(cell["name"]) or cell["only_with_gpu"] or cell["group"] not in _tasks():
@@ -57,8 +44,7 @@ def _training_of(cell: Mapping[str, Any]) -> str:
             words += [f"--{name}", value]
     learning = serial_equivalent(["train", *words]) or " ".join(words)
     task = _tasks()[cell["group"]]
-    evaluation = _evaluation_of(cell["options"], task["evaluation"])
-    return evaluation and f"{learning} --steps {task['most_steps']} --stop-at-return {task['target']} {evaluation}"
+    return f"{learning} --steps {task['most_steps']} --stop-at-return {task['target']} {task['evaluation']}"
 
 
 def _read_trainings() -> dict[str, Any]:
