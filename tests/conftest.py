@@ -8,7 +8,6 @@ import pickle
 import signal
 import sys
 import tomllib
-from dataclasses import replace
 from functools import cache
 from pathlib import Path
 
@@ -32,6 +31,8 @@ if os.environ.get("OMP_NUM_THREADS", "1") != "1":
     del os.environ["OMP_NUM_THREADS"]
 # Many tests run at a time, and would crowd on the fastest cores.
 os.environ["PRL_CORES"] = "all"
+# They also disturb each other's timings, which would be repeated or withheld.
+os.environ["PRL_IGNORE_LOAD"] = "1"
 # A shell's background job ignores SIGINT, and the programs that tests interrupt would inherit that.
 if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -49,20 +50,6 @@ def _pickled_toml(text, **options):
 
 # Tests load the same study files over and over, and tomllib is slow. Each caller still gets a copy of its own.
 tomllib.loads = lambda text, **options: pickle.loads(_pickled_toml(text, **options))
-
-
-@pytest.fixture(autouse=True)
-def studies_find_an_idle_machine(monkeypatch):
-    """A study warns of other processes' load, which would add a line to the standard error that a test compares."""
-    execution = sys.modules.get("prl.study.running.execution")
-    if execution is None:
-        return
-
-    class IdleWatch(execution.LoadWatch):
-        def load(self):
-            return replace(super().load(), others=0.0)
-
-    monkeypatch.setattr(execution, "LoadWatch", IdleWatch)
 
 
 @pytest.fixture

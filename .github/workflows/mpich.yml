@@ -17,6 +17,8 @@ permissions:
   contents: read
 
 env:
+  # A shared runner's timings decide nothing here, so no step waits for a quiet moment.
+  PRL_IGNORE_LOAD: 1
   PIP_EXTRA_INDEX_URL: ${{ vars.PIP_EXTRA_INDEX_URL || 'https://download.pytorch.org/whl/cpu' }}
   # conda-forge's MPICH uses UCX, which aborts MPI_Init on runners with Azure's MANA adapter. The other workflows must
   # not set this, since prl drops its defaults for Open MPI if any UCX_ variable is set.

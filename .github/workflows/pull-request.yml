@@ -18,6 +18,8 @@ concurrency:
   cancel-in-progress: true
 
 env:
+  # A shared runner's timings decide nothing here, so no step waits for a quiet moment.
+  PRL_IGNORE_LOAD: 1
   CCACHE_DIR: ${{ github.workspace }}/.cache/ccache
   CCACHE_MAXSIZE: 1G
   # PyTorch's build without CUDA spares a download of 2.3 GB. A variable of the repository can name another index.

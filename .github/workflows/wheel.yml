@@ -9,6 +9,8 @@ permissions:
   contents: read
 
 env:
+  # A shared runner's timings decide nothing here, so no step waits for a quiet moment.
+  PRL_IGNORE_LOAD: 1
   PIP_EXTRA_INDEX_URL: ${{ vars.PIP_EXTRA_INDEX_URL || 'https://download.pytorch.org/whl/cpu' }}
 
 jobs:

@@ -24,6 +24,7 @@ from benchmarks.compare.time_limit import share_time
 from benchmarks.ending import end_with
 from prl.input_file import read_start
 from prl.launcher import BenchmarkError
+from prl.measuring.clock import Budget
 from prl.own_files import check_own
 from prl.report.pages import markdown_text, screen_text
 from prl.report.records.archive import unpacked
@@ -74,7 +75,9 @@ def measure_all(arguments: argparse.Namespace, groups: Sequence[str], peers: Seq
     folder = arguments.build.resolve()
     prl = folder / "prl"
     build = describe_build(prl)
-    setting = Setting(prl, folder / "benchmarks", python, arguments.quick, build.usable_cores)
+    # A quick run only shows that everything runs.
+    limit = Budget(0.0 if arguments.quick else arguments.time_limit or float("inf"))
+    setting = Setting(prl, folder / "benchmarks", python, arguments.quick, build.usable_cores, limit.left)
     if not python.exists():
         print(f"compare: no peer can be run, as {python} is missing: `make peers` installs them", flush=True)
     passes = 1 if setting.quick else arguments.passes
@@ -98,10 +101,10 @@ def measure_all(arguments: argparse.Namespace, groups: Sequence[str], peers: Seq
             with noting_failure(name, peer):
                 measure(name, peer, setting, passes, build, output, budget_seconds=budget)
         return failures
-    with ExitStack() as ending, ExitStack() as running:
+    with ExitStack() as running:
         measurements = []
         for name, peer in comparisons:
-            measurement = measure_by_pass(name, peer, setting, passes, build, output, budget, ending)
+            measurement = measure_by_pass(name, peer, setting, passes, build, output, budget)
             running.callback(measurement.close)
             measurements.append(until_failure(name, peer, measurement))
         share_time(measurements, arguments.time_limit)

@@ -59,7 +59,7 @@ def peer_entrant(setting: Setting, work: str, peer: str, variant: str, arguments
     command = [str(python), "-m", f"benchmarks.peers.{PEERS[peer]}", *arguments.split(), "--output", OUTPUT]
     # Sample Factory's workers run ahead of its rounds, so a single round is no sample of it.
     warm = "--rounds" in command and peer != "Sample Factory"
-    row = Row(f"{peer}, {work}, {variant}", command, lambda document: document, warm)
+    row = Row(f"{peer}, {work}, {variant}", command, lambda document: document, warm, awaits_children=False)
     return Entrant(work, peer, variant, row)
 
 

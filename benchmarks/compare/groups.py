@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Sequence
-from contextlib import ExitStack, closing
+from contextlib import closing
 from dataclasses import asdict
 from functools import partial
 from pathlib import Path
@@ -28,10 +28,10 @@ from benchmarks.compare.passes import CONTROL, launch_all
 from benchmarks.compare.reaching import CARTPOLE, PENDULUM
 from benchmarks.compare.report import Measured, PeerRun
 from benchmarks.compare.setting import Setting
+from benchmarks.compare.withheld import undisturbed, undisturbed_lines
 from prl import core_distance
 from prl.core_distance import CoreDistance
 from prl.interleave import control_rows
-from prl.machine_load import LoadWatch
 from prl.own_files import check_own
 from prl.redaction import redacted
 from prl.study.machine.build import Build
@@ -77,21 +77,16 @@ def _file(output: Path, name: str, peer: str) -> Path:
 
 def measure(name: str, peer: str, setting: Setting, passes: int, build: Build, output: Path, budget_seconds: float = 0.0) -> None:
     """Runs a group's work with one peer beside the suite and writes the samples after every pass. Raises BenchmarkError."""
-    with ExitStack() as ending:
-        list(measure_by_pass(name, peer, setting, passes, build, output, budget_seconds, ending))
+    list(measure_by_pass(name, peer, setting, passes, build, output, budget_seconds))
 
 
 def measure_by_pass(
-    name: str, peer: str, setting: Setting, passes: int, build: Build, output: Path, budget_seconds: float, ending: ExitStack
+    name: str, peer: str, setting: Setting, passes: int, build: Build, output: Path, budget_seconds: float
 ) -> Generator[None, None, None]:
-    """As `measure`, but yields after every pass. Closing it ends the peer's programs.
-
-    A warm peer's CPU time counts as another process's until it has ended, so `ending` writes the samples once more.
-    """
+    """As `measure`, but yields after every pass. Closing it ends the peer's programs."""
     group = GROUPS[name]
     program = setting.prl.with_name(core_distance.PROGRAM)
     cores = CoreDistance(lambda: core_distance.measure(program))
-    watch = LoadWatch()
     document: dict[str, Any] = {
         "schema_version": SCHEMA_VERSION,
         "kind": KIND,
@@ -105,9 +100,8 @@ def measure_by_pass(
     check_own(_file(output, name, peer))
 
     def write(taken: Sequence[Taken]) -> None:
-        load, control = watch.load(), [[sample["rate"] for sample in one.samples] for one in taken if one.side == CONTROL]
-        entrants = [asdict(one) for one in taken if one.side != CONTROL]
-        measured = {"load": {**load.document(), "text": load.text()}, "entrants": entrants, CONTROL: control}
+        control = [[sample["rate"] for sample in one.samples] for one in undisturbed(taken) if one.side == CONTROL]
+        measured = {"entrants": [asdict(one) for one in taken if one.side != CONTROL], CONTROL: control}
         write_json(_file(output, name, peer), redacted(document | measured))
 
     entrants_of = partial(group.entrants, setting, peer)
@@ -115,9 +109,7 @@ def measure_by_pass(
 
     def written_passes() -> Generator[None, None, None]:
         with closing(launches):
-            for index, taken in enumerate(launches):
-                if index == 0:
-                    ending.callback(write, taken)  # later passes add to the same objects
+            for taken in launches:
                 write(taken)
                 yield
 
@@ -136,8 +128,8 @@ def read_measured(name: str, output: Path) -> Measured:
             continue
         document = read_json(path, KIND)
         taken = [Taken(**entrant) for entrant in document["entrants"]]
-        peers.append(PeerRun(peer, taken, document))
-        lines += group.judge(taken, peer)
+        peers.append(PeerRun(peer, undisturbed(taken), document))
+        lines += undisturbed_lines(taken, partial(group.judge, peer=peer))
     if group is stepping:
         lines += [missing("", peer, reason) for peer, reason in stepping.ELSEWHERE.items()]
     return Measured(name, group.TITLE, peers, lines)

@@ -64,6 +64,7 @@ def launch_all(
         lambda name: taken[name].side != OURS,
         _questions(first),
         budget_seconds,
+        setting.seconds_to_wait,
     ):
         for name, kept in taken.items():
             kept.samples[:] = samples[name]

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -13,3 +15,4 @@ class Setting:
     peer_python: Path
     quick: bool  # shorter rounds, to see that everything runs
     usable_cores: int  # as the programs count them: a container's quota may undercut the affinity
+    seconds_to_wait: Callable[[], float] = lambda: math.inf  # for quiet moments, from now on

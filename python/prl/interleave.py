@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
@@ -12,9 +13,12 @@ from typing import Any
 
 from prl.core_distance import CoreDistance
 from prl.launcher import OUTPUT, BenchmarkError, run_for_document
-from prl.measuring import control
+from prl.measuring import control, load_guard
+from prl.measuring.busy_threads import threads_of_options
+from prl.measuring.load_guard import SecondsLeft
 from prl.measuring.series import Question, Series, spread
 from prl.measuring.warm import TURNS_OF_A_LAUNCH, WarmProgram
+from prl.options import typed
 
 _TIMEOUT_SECONDS = 900.0
 Sample = dict[str, Any]
@@ -32,6 +36,7 @@ class Row:
     command: Sequence[str]
     keep: Callable[[dict[str, Any]], Sample]
     warm: bool = False
+    awaits_children: bool = True  # see LoadWatch.usage()
 
     def launch(self) -> Sample:
         """Runs the command once and returns its sample. Raises BenchmarkError."""
@@ -53,9 +58,12 @@ def control_rows(prl: Path) -> list[Row]:
     return [Row(name, command, lambda record: {"rate": record["steps_per_second"]}) for name in control.NAMES]
 
 
-def _with_placement(take: Callable[[], Sample], cores: CoreDistance) -> Sample:
-    before, sample = cores.look(), take()
-    return {**sample, "cores": cores.document(before, cores.look(), 0)}
+def _undisturbed(row: Row, take: Callable[[], Sample], cores: CoreDistance, seconds_left: SecondsLeft) -> Sample:
+    """A sample with the placement of the cores. If no repeat helps, its `disturbed_by` names the busy programs."""
+    before = cores.look()
+    threads = threads_of_options(typed(row.command))
+    timing = load_guard.GUARD.until_quiet(take, threads, seconds_left, row.awaits_children)
+    return {**timing.result, "cores": cores.document(before, cores.look(), 0), "disturbed_by": timing.disturbed_by}
 
 
 def interleaved_passes(
@@ -66,6 +74,7 @@ def interleaved_passes(
     may_fail: Callable[[str], bool] = lambda _: False,
     questions: Sequence[Question[str, Sample]] = (),
     budget_seconds: float = 0.0,
+    seconds_to_wait: SecondsLeft = lambda: math.inf,
 ) -> Iterator[tuple[dict[str, list[Sample]], dict[str, str]]]:
     """Runs passes over the rows, and after each yields the samples so far and why rows failed, both by name.
 
@@ -83,8 +92,9 @@ def interleaved_passes(
 
     def take(name: str, index: int) -> Sample | None:
         row = next(row for row in rows_of(index) if row.name == name)
+        launch = (lambda: warm_round(row)) if row.warm and index else row.launch
         try:
-            return _with_placement((lambda: warm_round(row)) if row.warm and index else row.launch, cores)
+            return _undisturbed(row, launch, cores, seconds_to_wait)
         except BenchmarkError as error:
             if name not in control.NAMES and not may_fail(name):
                 raise
@@ -107,6 +117,6 @@ def interleaved_passes(
 
 
 def launch_interleaved(title: str, rows: Sequence[Row], passes: int, cores: CoreDistance) -> dict[str, list[Sample]]:
-    """Launches every row once in each pass and returns the samples by name. Raises BenchmarkError."""
-    *_, (samples, _) = interleaved_passes(title, lambda _: rows, passes, cores)
+    """Launches every row once in each pass, under any load. Returns the samples by name, or raises BenchmarkError."""
+    *_, (samples, _) = interleaved_passes(title, lambda _: rows, passes, cores, seconds_to_wait=lambda: 0.0)
     return samples

@@ -5,6 +5,9 @@
 
 Both come from /proc/stat, for the CPUs of the affinity mask. Time is stolen only from a CPU that has work. What another
 virtual machine does on the same core at the same time is in neither; the benchmarks' own times show it.
+
+/proc/stat counts in ticks, which are too coarse for a short turn, and names nobody. So a Usage takes the other
+processes' own clocks (process_times.py), as far as /proc/stat confirms them.
 """
 
 from __future__ import annotations
@@ -13,6 +16,7 @@ import math
 import os
 import resource
 import time
+from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
@@ -21,11 +25,16 @@ from typing import Any
 import numpy as np
 
 from prl.cpu_quota import cpu_quota, group_counts
+from prl.process_times import ancestors, is_started_by, read_processes, seconds_between
+from prl.study.machine.core_order import physical_cores
 
 OTHERS_LIMIT = 0.05
 STEAL_LIMIT = 0.02
 SPEED_LIMIT = 0.1
-RUN_LIMIT = 0.2  # of `lost` during a single run, which is too short to resolve OTHERS_LIMIT
+_SIBLING_SLOWDOWN = 1 / 3  # about what a hardware thread loses while the other one of its core is busy
+_TICK_ERROR_SECONDS = 0.02  # of one CPU's busy time in /proc/stat
+_SAMPLING_ERROR = 0.05  # of the CPU time that ticks have sampled
+_LEAST_NAMED_SHARE = 0.1  # of the other programs' CPU time
 
 
 @dataclass(frozen=True)
@@ -41,11 +50,6 @@ class Load:
     def busy(self) -> bool:
         return self.others > OTHERS_LIMIT or self.steal > STEAL_LIMIT
 
-    @property
-    def lost(self) -> float:
-        """The share that other processes took, on this system or on the host of a virtual machine."""
-        return min(1.0, self.others + self.steal)
-
     def text(self) -> str:
         state = "busy" if self.busy else "quiet"
         return (
@@ -55,6 +59,37 @@ class Load:
 
     def document(self) -> dict[str, Any]:
         return asdict(self)
+
+
+@dataclass(frozen=True)
+class Usage:
+    """The mean number of cores that were busy during a timing."""
+
+    seconds: float
+    own_cores: float  # of this process and all that it has started
+    other_cores: float
+    cpus: int
+    physical_cores: int
+    programs: tuple[str, ...] = ()  # the other programs, beginning with the busiest
+    steal: float = 0.0
+    quota: float = math.inf
+    other_cores_of_quota: float = 0.0
+
+    def needed_cores(self, threads: int) -> int:
+        """The cores that a program of so many threads needs. Threads may sleep, and a library may start more."""
+        awake = min(threads, math.ceil(2 * self.own_cores))
+        return max(1, awake, math.ceil(self.own_cores * (1 - 2 * _SAMPLING_ERROR)))
+
+    def lost_cores(self, needed: int) -> float:
+        """How many of the `needed` cores other programs took."""
+        shared = lost_cores(needed, self.other_cores, self.physical_cores, self.quota)
+        lost = lost_cores(needed, self.other_cores, self.cpus, self.quota, self.other_cores_of_quota)
+        return max(lost, _SIBLING_SLOWDOWN * shared)
+
+    @property
+    def other_load(self) -> float:
+        """The share of all usable cores that other programs took, on this system or on a virtual machine's host."""
+        return min(1.0, others_share(self.other_cores, self.cpus, self.quota, self.other_cores_of_quota) + self.steal)
 
 
 def parse_stat(text: str, cpus: Collection[int] = ()) -> tuple[float, float, int]:
@@ -71,10 +106,17 @@ def parse_stat(text: str, cpus: Collection[int] = ()) -> tuple[float, float, int
     return (user + nice + system + irq + softirq) / ticks, steal / ticks, len(chosen or lines[1:])
 
 
+def lost_cores(
+    needed: float, other_cores: float, cpus: int, quota: float = math.inf, other_cores_of_quota: float = 0.0
+) -> float:
+    """How many of the `needed` cores other processes took, by their use of the `cpus` and of the quota."""
+    usable = min(needed, cpus, quota)
+    return max(0.0, other_cores - (cpus - usable), other_cores_of_quota - (quota - usable))
+
+
 def others_share(other_cores: float, cpus: int, quota: float, other_cores_of_quota: float = 0.0) -> float:
-    """The share of the usable cores that other processes took, by their use of the `cpus` and of the quota."""
-    usable = min(cpus, quota)
-    return max(0.0, other_cores - (cpus - usable), other_cores_of_quota - (quota - usable)) / usable
+    """The share of the usable cores that other processes took."""
+    return lost_cores(cpus, other_cores, cpus, quota, other_cores_of_quota) / min(cpus, quota)
 
 
 def _own_seconds() -> float:
@@ -99,25 +141,74 @@ def speed_note(samples: Mapping[str, Sequence[Sequence[float]]]) -> str | None:
 
 
 class LoadWatch:
-    """From its making to load()."""
+    """From its making to load() or usage()."""
 
     def __init__(self, cpus: Collection[int] = ()) -> None:
         self._cpus = cpus or os.sched_getaffinity(0)
         self._average = os.getloadavg()[0]
+        self._quota, self._group = cpu_quota()
+        self._processes = read_processes()
         self._started = time.monotonic()
         self._busy, self._steal, self._cores = parse_stat(Path("/proc/stat").read_text(encoding="ascii"), self._cpus)
         self._own = _own_seconds()
-        self._quota, self._group = cpu_quota()
         self._counts = group_counts(self._group)
 
-    def load(self) -> Load:
-        busy, steal, cores = parse_stat(Path("/proc/stat").read_text(encoding="ascii"), self._cpus)
+    def _totals(self) -> tuple[float, float, float, float]:
+        """The seconds that have passed, the CPU seconds of the CPUs and of the control group, and the stolen share."""
+        busy, steal, _ = parse_stat(Path("/proc/stat").read_text(encoding="ascii"), self._cpus)
         seconds = max(1e-9, time.monotonic() - self._started)
         busy_seconds = busy - self._busy
         stolen_seconds = steal - self._steal
-        own = _own_seconds() - self._own
         of_group = (group_counts(self._group) - self._counts)["usage_usec"] / 1e6
-        others = others_share((busy_seconds - own) / seconds, cores, self._quota, (of_group - own) / seconds)
         # A run that mostly sleeps has few ticks, of which a single stolen one would be a large share.
         wanted_seconds = max(busy_seconds + stolen_seconds, seconds)
-        return Load(others, stolen_seconds / wanted_seconds, self._average, math.ceil(min(cores, self._quota)))
+        return seconds, busy_seconds, of_group, stolen_seconds / wanted_seconds
+
+    def load(self) -> Load:
+        """For a whole measurement, whose programs have ended."""
+        seconds, busy_seconds, of_group, steal = self._totals()
+        own = _own_seconds() - self._own
+        others = others_share((busy_seconds - own) / seconds, self._cores, self._quota, (of_group - own) / seconds)
+        return Load(others, steal, self._average, math.ceil(min(self._cores, self._quota)))
+
+    def _by_program(self) -> tuple[float, dict[str, float]]:
+        """The CPU seconds of this process with all that it has started, and those of the others by name."""
+        processes = read_processes()
+        own_line = ancestors(os.getpid(), processes)
+        own = 0.0
+        others: dict[str, float] = defaultdict(float)
+        for number, seconds in seconds_between(self._processes, processes).items():
+            process = processes[number]
+            if is_started_by(os.getpid(), number, processes):
+                own += seconds
+            elif not process.is_kernel_thread and process.last_cpu in self._cpus:
+                # Our ancestors inherit our orphans, with their CPU time.
+                is_heir = number in own_line and number in self._processes
+                others[process.name] += process.seconds - self._processes[number].seconds if is_heir else seconds
+        return own, others
+
+    def usage(self, awaits_children: bool = True) -> Usage:
+        """For one timing, whose programs may still be alive.
+
+        Unless the timed program `awaits_children`, their CPU time cannot be told from that of a process which /proc
+        hides, as in another container. Only visible processes count then.
+        """
+        seconds, busy_seconds, of_group, steal = self._totals()
+        own, by_name = self._by_program()
+        visible = sum(by_name.values())
+        tick_error = _TICK_ERROR_SECONDS * math.sqrt(self._cores)
+        least = busy_seconds - own * (1 + _SAMPLING_ERROR) - tick_error if awaits_children else 0.0
+        others = max(0.0, least, min(visible, busy_seconds - own + tick_error))
+        of_quota = min(of_group - own, max(others, visible))
+        named = [name for name in by_name if by_name[name] > _LEAST_NAMED_SHARE * others]
+        return Usage(
+            seconds=seconds,
+            own_cores=own / seconds,
+            other_cores=others / seconds,
+            cpus=self._cores,
+            physical_cores=min(self._cores, physical_cores(frozenset(self._cpus))),
+            programs=tuple(sorted(named, key=by_name.__getitem__, reverse=True)),
+            steal=steal,
+            quota=self._quota,
+            other_cores_of_quota=of_quota / seconds,
+        )

@@ -133,7 +133,7 @@ def test_a_training_gives_the_cost_of_its_part_in_the_unit_of_the_benchmark():
         <= step.seconds(record)
         <= record["seconds"]["collect"] / record["counts"]["environment_steps"] * 1.1
     )
-    (measured,) = trainings.results(PRL, {step.benchmark})
+    measured = trainings.result_of(step, PRL)
     assert measured["name"] == step.name
     assert measured["real_time"] > 0
 

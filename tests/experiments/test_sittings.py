@@ -90,32 +90,13 @@ def test_a_repeat_that_is_cut_off_keeps_the_old_record(call):
     assert all(record in after[0] for record in before[0])
 
 
-@pytest.mark.parametrize("share", [0.0, 0.6])
-def test_the_load_is_stored_and_a_busy_machine_is_named(call, monkeypatch, capsys, share):
-    monkeypatch.setattr(execution.LoadWatch, "load", lambda _: machine_load.Load(share, 0.0, 0.0, 2))
-    assert call(STUDY)[1][0][0]["other_load"] == share
-    assert ("warning" in capsys.readouterr().err) == bool(share)
-
-
-def test_stolen_time_counts_as_load(call, monkeypatch, capsys):
-    monkeypatch.setattr(execution.LoadWatch, "load", lambda _: machine_load.Load(0.01, 0.45, 0.0, 2))
-    assert call(STUDY)[1][0][0]["other_load"] == 0.46
-    assert "warning" in capsys.readouterr().err
-
-
-@pytest.mark.parametrize("seconds", [0.01, 10.0])
-def test_the_steal_of_even_a_short_timing_is_stored(call, monkeypatch, seconds):
-    monkeypatch.setattr(execution.LoadWatch, "load", lambda _: machine_load.Load(0.01, 0.07, 0.0, 2))
-    _, passes = call(STUDY, seconds=seconds)
-    assert {record["steal"] for records in passes for record in records} == {0.07}
-
-
-def test_one_disturbed_run_is_stored_without_a_warning(call, monkeypatch, capsys):
-    shares = iter([0.6])
-    monkeypatch.setattr(execution.LoadWatch, "load", lambda _: machine_load.Load(next(shares, 0.0), 0.0, 0.0, 2))
-    _, passes = call(STUDY)
-    assert max(record["other_load"] for records in passes for record in records) == 0.6
-    assert "warning" not in capsys.readouterr().err
+@pytest.mark.parametrize(("steal", "is_disturbed"), [(0.07, False), (0.45, True)])
+def test_the_load_is_stored_and_much_stolen_time_disturbs(call, monkeypatch, steal, is_disturbed):
+    usage = machine_load.Usage(10.0, 1.0, 0.02, 2, 2, steal=steal)
+    monkeypatch.setattr(machine_load.LoadWatch, "usage", lambda *_: usage)
+    record = call(STUDY)[1][0][0]
+    assert (record["steal"], record["other_load"]) == pytest.approx((steal, steal + 0.01))
+    assert bool(record["disturbed_by"]) == is_disturbed
 
 
 def test_only_the_usable_cores_count():

@@ -99,6 +99,6 @@ def test_a_record_with_a_wrong_type_is_measured_again(measure, tmp_path):
     path.write_text(json.dumps(first.runs["wait.serial"][1] | {"counts": None}))
     again = measure("aaa").runs
     for runs in (first.runs, again):
-        for key in ("sitting", "started_at", "other_load", "steal"):
+        for key in ("sitting", "started_at", "other_load", "steal", "disturbed_by"):
             runs["wait.serial"][1].pop(key, None)
     assert again == first.runs

@@ -6,7 +6,6 @@ import pytest
 from program import ROOT
 from standard_study import PAIR, STEPS, SWEEP, change, curve, files_of, group_of, model_records, printed, standard_page
 
-from prl.report.standard import provenance
 from prl.report.standard.page import remarks_table
 from prl.report.standard.tables import CONVERGENCE, SPEEDUP
 
@@ -52,15 +51,6 @@ def test_a_table_carries_its_caveats_into_csv_and_latex():
     assert CONVERGENCE.table(group_of(records)).column("caveats") == ["", "other length", ""]
     files = files_of(records, latex=True)
     assert all("other length" in files[f"tables/mine/g.convergence.{suffix}"] for suffix in ("csv", "tex"))
-
-
-@pytest.mark.parametrize(("seeds", "is_busy"), [((1,), False), ((1, 2, 3), True)])
-def test_the_machine_was_busy_if_a_quarter_of_the_runs_were_disturbed(seeds, is_busy):
-    records = model_records(PAIR, seeds=4)
-    for cell, runs in records.runs.items():
-        for seed, run in runs.items():
-            run["other_load"] = 0.63 if cell.endswith("serial") and seed in seeds else 0.0
-    assert provenance.was_busy(records, records.runs) == ("was busy" in printed(records)) == is_busy
 
 
 def test_seconds_to_a_target_from_different_sittings_are_marked():
@@ -128,7 +118,6 @@ def test_a_problem_that_grows_is_not_called_strong_scaling(keys, is_warned):
         ({"mean": 1.1e-4}, {}, False),
         ({"mean": 1.35e-4}, {}, True),
         ({"mean": 3e-7, "median": 3e-8, "p99": 1e-6}, {}, False),
-        ({}, {"other_load": 0.5}, False),
         ({}, {"oversubscribed": True}, False),
         ({"p99": 2e-4}, {}, False),
         ({"p99": 2e-4}, {"other_load": 0.01}, True),

@@ -1,15 +1,13 @@
 """Advice says no more than its launches showed. The launches are made up, so the truth is known."""
 
 import itertools
-import os
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
+from scripted_load import ScriptedLoad, never_rests, two_in_six
 from test_advice_model import workload
 
-from prl.advice import answer, checks, findings, page
+from prl.advice import answer, findings, page
 from prl.advice.problem import Problem
 from prl.advice.question import Question
 from prl.errors import Error
@@ -20,7 +18,7 @@ from prl.options import typed
 
 @pytest.fixture
 def advise(monkeypatch):
-    def advise(parallel_speed=150.0, digest=lambda words: "same", launches=1000, load=0.0):
+    def advise(parallel_speed=150.0, digest=lambda words: "same", launches=1000):
         count = itertools.count()
 
         def launch(self, options, seconds, command="train"):
@@ -37,7 +35,6 @@ def advise(monkeypatch):
         work.profile.update(simulator="", configuration={"steps_per_round": 1000, "hyperparameters": {}})
         monkeypatch.setattr(Problem, "launch", launch)
         monkeypatch.setattr(findings.workloads, "measure_or_shorten", lambda *_: work)
-        monkeypatch.setattr(checks, "other_load", lambda: load)
         return findings.advise(Question(Problem(Path("prl"), ()), 1000.0))
 
     return advise
@@ -79,20 +76,28 @@ def test_a_winner_that_crashes_after_it_was_chosen_is_not_advised(advise, launch
     assert found["advised"]["mode"] not in (winner["mode"], "serial")
 
 
-def test_other_load_and_impossible_ratios_are_said_first(advise):
-    usual, busy, impossible = advise(), advise(load=0.5), advise(parallel_speed=219.0)
-    assert not usual["advised"]["impossible"] and not usual["machine_load"]["busy"]
-    assert "50%" in answer.sections(busy)[0][0] and "2.19" in answer.sections(impossible)[0][0]
+def test_an_impossible_ratio_is_said_first(advise):
+    assert not advise()["advised"]["impossible"]
+    assert "2.19" in answer.sections(advise(parallel_speed=219.0))[0][0]
 
 
-def test_a_process_that_spins_is_other_load():
-    with subprocess.Popen(
-        [sys.executable, "-c", "print(flush=True)\nwhile True: pass"], stdout=subprocess.PIPE
-    ) as other:
-        other.stdout.readline()
-        load = checks.other_load()
-        other.kill()
-    assert load * os.cpu_count() > 0.25
+def test_disturbed_launches_are_repeated_and_decide_nothing(advise, monkeypatch):
+    quiet = advise()
+    load = ScriptedLoad(monkeypatch, two_in_six)
+    found = advise()
+    assert load.waited and found["measured"] == quiet["measured"] and not found["disturbed_by"]
+
+
+def test_a_machine_without_room_for_a_parallel_mode_gets_no_advice(advise, monkeypatch):
+    ScriptedLoad(monkeypatch, never_rests)
+    with pytest.raises(Error, match="browser"):
+        advise()
+
+
+def test_load_that_comes_late_ends_the_race_and_is_said_first(advise, monkeypatch):
+    ScriptedLoad(monkeypatch, lambda now: float(now > 25))
+    found = advise()
+    assert found["advised"]["speedup"]["value"] == pytest.approx(1.5) and "browser" in answer.sections(found)[0][0]
 
 
 def test_every_measured_point_has_its_mode_as_label(advise):

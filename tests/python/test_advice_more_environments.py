@@ -7,7 +7,7 @@ import pytest
 from scripted_clock import ScriptedClock
 
 from prl import scaling_rule
-from prl.advice import answer, checks, findings
+from prl.advice import answer, findings
 from prl.advice.batches import Space
 from prl.advice.problem import Problem
 from prl.advice.question import Question
@@ -57,7 +57,6 @@ def advise(monkeypatch):
 
         monkeypatch.setattr(Problem, "launch", launch)
         monkeypatch.setattr(findings.workloads, "measure_or_shorten", lambda *_: work)
-        monkeypatch.setattr(checks, "other_load", lambda: 0.0)
         found = findings.advise(Question(Problem(Path("prl"), ()), seconds, target))
         return json.loads(json.dumps(found, allow_nan=False))
 

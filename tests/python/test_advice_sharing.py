@@ -8,7 +8,7 @@ import pytest
 from scripted_clock import ScriptedClock
 from test_advice_more_environments import workload
 
-from prl.advice import answer, checks, findings
+from prl.advice import answer, findings
 from prl.advice.problem import Problem
 from prl.advice.question import Question
 from prl.errors import Error
@@ -47,7 +47,6 @@ def advise(monkeypatch):
 
         monkeypatch.setattr(Problem, "launch", launch)
         monkeypatch.setattr(findings.workloads, "measure_or_shorten", lambda *_: work)
-        monkeypatch.setattr(checks, "other_load", lambda: 0.0)
         found = findings.advise(Question(Problem(Path("prl"), words), BUDGET))
         assert found["seconds"] <= BUDGET
         return found, len(trials)

@@ -8,7 +8,7 @@ from patience import HANG_SECONDS
 from program import NOT_INHERITED, PRL
 from scripted_clock import ScriptedClock
 
-from prl.advice import checks, command, race
+from prl.advice import command, race
 from prl.advice.problem import Problem
 
 
@@ -22,7 +22,6 @@ def advise(monkeypatch, options, launch_seconds):
         return real_launch(problem, options, HANG_SECONDS, command)
 
     monkeypatch.setattr(Problem, "launch", launch)
-    monkeypatch.setattr(checks, "other_load", lambda: 0.0)
     monkeypatch.setattr(race, "_MOST_CONTENDERS", 2)
     monkeypatch.setenv("PRL_PROGRAM", str(PRL))
     for name in NOT_INHERITED:

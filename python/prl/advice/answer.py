@@ -11,6 +11,7 @@ from prl.advice.phrases import Section, duration, ratio_text
 from prl.advice.workload import steps_block
 from prl.losses import CAUSE_NAMES, LOSS_NAMES
 from prl.measuring.decisions import PRECISION
+from prl.measuring.load_guard import busiest
 from prl.measuring.ranking import ahead_sentence, provisional_sentences
 from prl.modes import with_usual_names
 from prl.records import Record
@@ -155,11 +156,9 @@ def _doubts(found: Record) -> list[Section]:
         made.append(("The environment failed the replay check:", [failure]))
     if rendering := profile.get("rendering_warning"):
         made.append(("These timings include rendering. Switch it off and ask again:", [rendering]))
-    if (load := found.get("machine_load")) and load["busy"]:
-        share = load["other_processes"]
-        made.append(
-            (f"The machine is busy: other processes took {share:.0%} of its cores. Ask again when it is idle.", [])
-        )
+    if programs := found.get("disturbed_by"):
+        sentence = f"Some timings are withheld, because other programs were busy: {busiest(programs)}."
+        made.append((f"{sentence} The advice compares only the other timings.", []))
     if impossible := [row for row in found["measured"] if row.get("impossible")]:
         figure = f"{impossible[0]['speedup']['value']:.2f} times serial ({impossible[0]['mode']})"
         made.append((f"{figure} is more than the cores and workers allow: something slowed the serial run.", []))
@@ -210,7 +209,7 @@ def _for_trainer(found: Record) -> list[Section]:
     if found["budget_too_small"]:
         made.append(("The budget was too small for three timings of each: give a larger --budget.", []))
     if found["not_run"]:
-        made.append(("Some set-ups failed:", list({row["failure"]: 0 for row in found["not_run"]})[:3]))
+        made.append(("Some set-ups have no result:", list({row["failure"]: 0 for row in found["not_run"]})[:3]))
     return made
 
 
@@ -261,7 +260,9 @@ def sections(found: Record) -> list[Section]:
     if found.get("amdahl"):
         made.append(_amdahl(found))
     if found["not_run"]:
-        made.append(("These modes failed:", [f"{mode}: {why}" for mode, why in list(found["not_run"].items())[:3]]))
+        made.append(
+            ("These modes have no result:", [f"{mode}: {why}" for mode, why in list(found["not_run"].items())[:3]])
+        )
     return opening(found) + _with_usual_names(made)
 
 

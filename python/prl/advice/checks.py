@@ -1,31 +1,16 @@
-"""Whether the race's result can be trusted: equal digests, an idle machine and possible ratios."""
+"""Whether the race's result can be trusted: equal digests and possible ratios."""
 
 from __future__ import annotations
 
-import time
-
 from prl.advice.candidates import SERIAL, Candidate
+from prl.advice.problem import Problem
 from prl.advice.race import Race
 from prl.advice.workload import Workload
 from prl.errors import Error
-from prl.machine_load import LoadWatch
 from prl.measuring.clock import OutOfTime
 from prl.records import Record
 
-_LOOK_SECONDS = 0.25
-_BUSY_SHARE = 0.2  # other processes may take this share of all cores
 _NOISE = 1.05
-
-
-def other_load() -> float:
-    """The share of all cores that other processes take now. Nothing of ours may be running."""
-    watch = LoadWatch()
-    time.sleep(_LOOK_SECONDS)
-    return min(1.0, watch.load().others)
-
-
-def machine_load(looks: list[float]) -> Record:
-    return {"other_processes": max(looks), "busy": max(looks) > _BUSY_SHARE}
 
 
 def is_impossible(workload: Workload, one: Candidate, speedup: float) -> bool:
@@ -46,7 +31,8 @@ def reproducibility(race: Race) -> Record:
     if not serial:
         try:
             options = f"{race.options} {SERIAL.mode.options} --shards {shards}"
-            serial = [race.problem.launch(options, race.budget.left())["parameters_digest"]]
+            # A digest needs no quiet machine.
+            serial = [Problem.launch(race.problem, options, race.budget.left())["parameters_digest"]]
         except (Error, OutOfTime):
             serial = []
     return {

@@ -1,4 +1,4 @@
-"""Find the fastest parallel mode for your problem on this machine. Nothing else should run meanwhile."""
+"""Find the fastest parallel mode for your problem on this machine."""
 
 from __future__ import annotations
 

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 
 from prl.advice.candidates import Candidate
 from prl.advice.learning import Curve, Trainer, expected_seconds
+from prl.advice.timed_problem import Disturbed
 from prl.errors import Error
 from prl.measuring.clock import Budget, OutOfTime
 from prl.measuring.decisions import Side, compared, may_stop
@@ -70,6 +71,8 @@ def confirm(trainer: Trainer, winner: Candidate, own: Candidate, run_seconds: fl
         seconds = min(limit, budget.left())
         try:
             curve = trainer.curve(one, FIRST_SEED + index, seconds)
+        except Disturbed:
+            raise OutOfTime from None
         except Error as error:
             failures[one] = str(error)
             return Curve(limit, cut=True)

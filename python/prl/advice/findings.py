@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import statistics
 from collections.abc import Container
-from dataclasses import asdict
+from dataclasses import asdict, replace
 
 from prl.advice import checks, sharing, soonest
 from prl.advice import workload as workloads
@@ -14,6 +14,7 @@ from prl.advice.candidates import SERIAL, Candidate, candidates, with_lag_correc
 from prl.advice.model import has_idle_learners, speedup
 from prl.advice.question import Question, estimate, named
 from prl.advice.race import Race, confirming_seconds, race_exact
+from prl.advice.timed_problem import TimedProblem
 from prl.advice.workload import Workload
 from prl.errors import Error
 from prl.losses import beats_other_losses, can_explain, largest_cause, losses_of, remedy
@@ -116,13 +117,15 @@ def advise(question: Question) -> Record:
     """Runs every stage of advice and returns the findings. Raises Error."""
     question.problem.check()
     budget = Budget(question.seconds)
-    loads = [checks.other_load()]
+    problem = TimedProblem(question.problem.program, question.problem.words, budget)
+    question = replace(question, problem=problem)
     workload, modes, race = exact_race(question, budget)
     share = _race_share(question, workload)
     exact = [one for one in modes if one.exact]
-    loads.append(checks.other_load())
     # The serial run alone decides only where no other mode can run.
     working = race.speeds.keys() - race.failures.keys()
+    if working <= {SERIAL}:
+        problem.refuse_if_disturbed()
     decided = len(working) > 1 or working == set(exact) - race.failures.keys()
     reproducibility = {race.leader(): checks.reproducibility(race)} if decided else {}
     # The leader is launched again here, so it can still fail and lose its place.
@@ -148,7 +151,6 @@ def advise(question: Question) -> Record:
         else None,
         "reproducibility": reproducibility.get(race.leader()) if decided else None,
         "shared_processes": offers.get(race.leader()) if decided else None,
-        "machine_load": checks.machine_load(loads),
         "model_error": {"median": statistics.median(errors), "largest": max(errors), "modes": len(errors)}
         if errors
         else None,
@@ -164,4 +166,5 @@ def advise(question: Question) -> Record:
     if steps := found.get("steps_to_target"):
         for row in measured:
             row["predicted_seconds_to_target"] = steps / row["steps_per_second"]
+    found["disturbed_by"] = list(dict.fromkeys(problem.disturbed_by))
     return {**found, "not_run": {one.mode.label: why for one, why in race.failures.items()}, "seconds": budget.used()}

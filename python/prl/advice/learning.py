@@ -104,7 +104,7 @@ class Trainer:
             record = self.problem.without_length().launch(options, seconds)
         except OutOfTime as cut:
             return Curve(clock.now() - begin, cut.record, cut=True)
-        return Curve(clock.now() - begin, record)
+        return Curve(clock.now() - begin - record.get("waited_seconds", 0.0), record)
 
     def learned(self, curves: Sequence[Curve], failure: str = "") -> Learned:
         cut = sum(curve.cut and curve.level < self.target for curve in curves)

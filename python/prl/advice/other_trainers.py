@@ -7,8 +7,9 @@ import statistics
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import asdict, dataclass, field, replace
+from functools import partial
 
-from prl.advice import checks, sharing
+from prl.advice import sharing
 from prl.advice import workload as workloads
 from prl.advice.batches import Space
 from prl.advice.candidates import Batches
@@ -16,12 +17,15 @@ from prl.advice.interpreter import Interpreter
 from prl.advice.problem import Problem
 from prl.advice.question import Question, estimate, named
 from prl.advice.race import Race
+from prl.advice.timed_problem import TimedProblem
 from prl.advice.trials import Trials
 from prl.advice.workload import Workload
 from prl.env_host import pickled
 from prl.errors import Error
 from prl.executable import interpreter
+from prl.measuring import load_guard
 from prl.measuring.clock import Budget, OutOfTime
+from prl.measuring.load_guard import withheld_text
 from prl.modes import FEWEST_LAUNCHES
 from prl.options import given, without
 from prl.records import Record
@@ -34,6 +38,10 @@ _MOST_ENVIRONMENTS = 32
 _SHARE = 0.88  # the other trainer's share of the budget; the rest is for prl
 _KEPT_AFTER_PASS = (3, 4, 3, 3, 2, 2)
 _MOST_FRESH_PAIRS = 6
+
+
+def _busy_threads(setup: Setup) -> int:
+    return max(setup.threads, setup.environments if setup.subprocesses else 1)
 
 
 @dataclass
@@ -53,6 +61,7 @@ class Subject(Trials):
     failures: dict[Setup, str] = field(default_factory=dict)
     passes: int = 0
     first_fresh_pass: int = 0  # the first pass after the winner was chosen
+    disturbed_by: list[str] = field(default_factory=list)  # the programs for which timings were withheld
 
     def __post_init__(self) -> None:
         """Probes the environment in the user's interpreter. Raises Error and OutOfTime."""
@@ -111,7 +120,15 @@ class Subject(Trials):
 
         def trial(one: Setup) -> Record:
             timed = self._shortened(one) if shorten else one
-            result = self._run(self.code(timed, **steady), seconds)
+            take = partial(self._run, self.code(timed, **steady), seconds)
+            seconds_left = partial(self.budget.left, _SHARE)
+            timing = load_guard.GUARD.until_quiet(take, _busy_threads(one), seconds_left, awaits_children=False)
+            result = timing.result
+            if timing.is_withheld and "failure" not in result:
+                self.disturbed_by += timing.disturbed_by
+                if one in self.trials:
+                    raise OutOfTime
+                return {"failure": withheld_text(timing.disturbed_by)}
             if "failure" in result:
                 return result
             return {**result, "steps_per_second": result["rounds"] * timed.steps / result["seconds"]}
@@ -197,7 +214,7 @@ def subject_of(problem: Problem, trainer: str, budget: Budget) -> Iterator[Subje
     if environment.upper().startswith("ALE/"):
         raise Error("--for needs the game with your own wrappers: give py:FILE:CALLABLE")
     words = ["--env", environment if ":" in environment else f"gym:{environment}", *without(problem.words, "--env")]
-    problem = Problem(problem.program, (*words, *["--preset", _PRESETS[trainer]] * ("--preset" not in own)))
+    problem = replace(problem, words=(*words, *["--preset", _PRESETS[trainer]] * ("--preset" not in own)))
     workload = workloads.measure_or_shorten(problem, Budget(min(30.0, budget.seconds)), most_seconds=0.25)
     needs_subprocesses = not sharing.seems_harmless(problem, workload, budget)
     with Interpreter(interpreter(own.get("--python", ""))) as python:
@@ -206,14 +223,18 @@ def subject_of(problem: Problem, trainer: str, budget: Budget) -> Iterator[Subje
 
 def advise_for(question: Question, trainer: str) -> Record:
     """Races another trainer's set-ups and returns the findings. Raises Error."""
-    budget, loads = Budget(question.seconds), [checks.other_load()]
+    budget = Budget(question.seconds)
+    problem = TimedProblem(question.problem.program, question.problem.words, budget)
     too_short = Error(f"{budget.seconds:g} s were too few to time {trainer}: give a larger --budget", 1)
     try:
-        with subject_of(question.problem, trainer, budget) as subject:
+        with subject_of(problem, trainer, budget) as subject:
             usual = subject.setups([subject.workload.cores])[0]
             winners = _race(subject, usual)
     except OutOfTime:
         raise too_short from None
+    problem.disturbed_by.extend(subject.disturbed_by)
+    if all(_busy_threads(one) == 1 for one in subject.trials):
+        problem.refuse_if_disturbed()
     if not winners:
         raise Error(f"--for {trainer}: {next(iter(subject.failures.values()))}", 1) if subject.failures else too_short
     rows = {one: _row(subject, one, usual) for one in subject.ranked(list(subject.trials))}
@@ -232,6 +253,6 @@ def advise_for(question: Question, trainer: str) -> Record:
         "not_run": [{**asdict(one), "failure": why} for one, why in subject.failures.items()],
         "budget_too_small": rows[winners[0]]["passes"] < FEWEST_LAUNCHES,
         "prl": _beside(replace(question, problem=subject.problem), subject, winners[0]),
-        "machine_load": checks.machine_load([*loads, checks.other_load()]),
+        "disturbed_by": list(dict.fromkeys(problem.disturbed_by)),
         "seconds": budget.used(),
     }

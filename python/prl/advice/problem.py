@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import tempfile
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from prl.errors import Error
@@ -40,7 +40,7 @@ class Problem:
             )
 
     def without_length(self) -> Problem:
-        return Problem(self.program, tuple(without(self.words, "--steps", "--rounds")))
+        return replace(self, words=tuple(without(self.words, "--steps", "--rounds")))
 
     def launch(self, options: str, seconds: float, command: str = "train") -> Record:
         """Runs prl with the user's options, overridden by `options`, for its record. Raises Error and OutOfTime.

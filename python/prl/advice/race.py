@@ -11,10 +11,11 @@ from itertools import accumulate, zip_longest
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.model import has_idle_learners, round_seconds, speedup
 from prl.advice.problem import Problem
+from prl.advice.timed_problem import Disturbed
 from prl.advice.workload import SERIAL_SHARE, Workload, launch_seconds
 from prl.errors import Error
 from prl.measuring import race as measuring
-from prl.measuring.clock import Budget
+from prl.measuring.clock import Budget, OutOfTime
 from prl.measuring.ranking import Standings, rank
 from prl.modes import FEWEST_LAUNCHES, times_as_fast
 from prl.options import typed
@@ -57,6 +58,7 @@ class Race:
     failures: dict[Candidate, str] = field(default_factory=dict)
     digests: dict[Candidate, list[str]] = field(default_factory=dict)
     records: dict[Candidate, list[Record]] = field(default_factory=dict)  # only the fields that losses need
+    drops_disturbed: bool = False  # whether a mode that gets no undisturbed launch leaves the race, or ends it
     _seconds: dict[Candidate, float] = field(default_factory=dict)
     _finalists: list[Candidate] = field(default_factory=list)
     _race: _RaceOfModes = field(default_factory=_RaceOfModes)
@@ -75,11 +77,15 @@ class Race:
         before = self.budget.used()
         try:
             record = self.problem.launch(f"{self.options} {mode.mode.options}", self.budget.left())
+        except Disturbed as disturbed:
+            if self.drops_disturbed and mode != SERIAL and mode not in self.speeds:
+                return {"failure": str(disturbed)}
+            raise OutOfTime from None
         except Error as error:
             if mode == SERIAL:
                 raise
             return {"failure": str(error)}
-        self._seconds[mode] = self.budget.used() - before
+        self._seconds[mode] = self.budget.used() - before - record.get("waited_seconds", 0.0)
         self.configurations[mode] = record["configuration"]
         self.records.setdefault(mode, []).append({key: record.get(key) for key in _KEPT_FIELDS})
         self.digests.setdefault(mode, []).append(record["parameters_digest"])
@@ -218,7 +224,7 @@ def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate],
     waiting = contenders(workload, modes)
     # A race with a small share of the budget has shorter launches.
     own = Budget(budget.seconds * min(1.0, 2 * share))
-    race = Race(problem, length_of_launch(workload, next(iter(waiting), SERIAL), own), budget)
+    race = Race(problem, length_of_launch(workload, next(iter(waiting), SERIAL), own), budget, drops_disturbed=True)
     # The first pass may take half of the time.
     costs = accumulate(
         _least_launch_seconds(workload, one, launch_seconds(own)) for one in [SERIAL, *waiting[:_MOST_CONTENDERS]]

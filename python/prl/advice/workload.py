@@ -124,6 +124,11 @@ def _step_seconds(profile: Record) -> float:
     return float(profile["step_seconds"]["mean"] + profile["inference_seconds"]["mean"])
 
 
+def _seconds_since(before: float, budget: Budget, record: Record) -> float:
+    """The seconds of the launch that has just written the record."""
+    return float(budget.used() - before - record.get("waited_seconds", 0.0))
+
+
 def _from_single_steps(profile: Record) -> Workload:
     steps = profile["configuration"]["steps_per_round"]
     counts, seconds = (
@@ -152,7 +157,7 @@ def _from_a_short_round(problem: Problem, budget: Budget, profile: Record, secon
         collect_seconds=scale * phases["collect"],
         learn_seconds=scale * phases["learn"],
         updates=scale * record["counts"]["updates"],
-        start_up_seconds=max(0.0, budget.used() - before - 2 * record["curve"][-1]["seconds"]),
+        start_up_seconds=max(0.0, _seconds_since(before, budget, record) - 2 * record["curve"][-1]["seconds"]),
         shortened_to=steps,
         accounted_shares=_accounted_shares(record),
     )
@@ -184,7 +189,7 @@ def measure(problem: Problem, budget: Budget, profile: Record | None = None) -> 
     problem, steady = problem.without_length(), _STEADY
     before = budget.used()
     record = problem.launch(f"{steady} --rounds 1", budget.left())
-    start_up = budget.used() - before - record["curve"][-1]["seconds"]
+    start_up = _seconds_since(before, budget, record) - record["curve"][-1]["seconds"]
     configuration = record["configuration"]
     settings = configuration["hyperparameters"]
     if replays := "learning_starts" in settings:

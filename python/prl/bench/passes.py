@@ -6,15 +6,17 @@ import math
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 
 from prl.bench.limits.shares import Shares
 from prl.bench.programs import Benchmark, launches, repeated, run_launch
-from prl.bench.results import Document, Result, failures_of, is_measurement, short_name
+from prl.bench.results import Document, Result, failures_of, is_measurement, short_name, withhold
 from prl.bench.serial_turns import time_in_turns
 from prl.bench.speedup import LAUNCH
 from prl.launcher import BenchmarkError
 from prl.machine_load import LoadWatch
-from prl.measuring import clock
+from prl.measuring import clock, load_guard
+from prl.measuring.busy_threads import threads_of_benchmark
 from prl.measuring.series import Series, spread
 from prl.redaction import redacted
 
@@ -35,11 +37,33 @@ class Launched:
         self.results += filter(is_measurement, document["benchmarks"])
 
     def run(self, rows: Sequence[Benchmark], options: Sequence[str]) -> None:
-        """Adds one launch of a program with these rows."""
+        """Adds one launch of a program with these rows.
+
+        If other programs disturb it, each row gets a launch of its own, which is short enough for a quiet moment.
+        """
+        launch = partial(run_launch, rows, options, TIMEOUT_SECONDS)
+        guarded = load_guard.GUARD.once if len(rows) > 1 else load_guard.GUARD.until_quiet
         try:
-            self.add(run_launch(rows, options, TIMEOUT_SECONDS))
+            timing = guarded(launch, max(threads_of_benchmark(row.name) for row in rows))
         except BenchmarkError as error:
             self.errors.append(str(error))
+            return
+        if timing.is_withheld and len(rows) > 1:
+            for row in rows:
+                self.run([row], options)
+            return
+        document = timing.result
+        if timing.is_withheld:
+            withhold(document, timing.disturbed_by)
+        self.add(document)
+
+    def time_part(self, take: Callable[[], Result], threads: int) -> None:
+        """Adds a result that no benchmark program measures."""
+        timing = load_guard.GUARD.until_quiet(take, threads)
+        document = {"benchmarks": [timing.result]}
+        if timing.is_withheld:
+            withhold(document, timing.disturbed_by)
+        self.results += document["benchmarks"]
 
     @property
     def failures(self) -> list[str]:
@@ -77,7 +101,9 @@ def _joined(samples: Iterable[Launched]) -> Launched:
         joined.errors += launched.errors
         for result in launched.results:
             by_name[result["name"]].append(result)
-    for repetitions in by_name.values():
+    for results in by_name.values():
+        # A row is withheld only if it has no undisturbed launch.
+        repetitions = [result for result in results if not result.get("withheld")] or results[:1]
         for index, result in enumerate(repetitions):
             joined.results.append(result | {"repetitions": len(repetitions), "repetition_index": index})
     return joined

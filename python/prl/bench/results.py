@@ -9,6 +9,8 @@ import re
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
+from prl.measuring.load_guard import withheld_text
+
 Result = dict[str, Any]
 Document = dict[str, Any]  # what a program writes: its `context`, and its results as `benchmarks`
 
@@ -26,6 +28,15 @@ def short_name(name: str) -> str:
 def was_not_run(result: Mapping[str, Any]) -> bool:
     """Whether this machine cannot run the row, as one without a GPU cannot run a GPU's. That is no failure."""
     return str(result.get("error_message", "")).startswith((NOT_RUN, _NEEDS_MPIRUN))
+
+
+def withhold(document: Document, programs: Iterable[str]) -> None:
+    """Replaces the repetitions of a document's one row by the reason why they do not count. A failure stays."""
+    if any(result.get("error_occurred") for result in document["benchmarks"]):
+        return
+    result = {"name": document["benchmarks"][0]["name"], "run_type": "iteration", "time_unit": "s", "real_time": 0.0}
+    reason = {"error_occurred": True, "error_message": NOT_RUN + withheld_text(programs), "withheld": True}
+    document["benchmarks"] = [result | reason]
 
 
 def has_failed(result: Mapping[str, Any]) -> bool:

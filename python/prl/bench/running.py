@@ -24,7 +24,6 @@ from prl.bench.results import Result, short_name
 from prl.bench.speedup import summarise, with_serial_rows
 from prl.bench.summary_file import SUMMARY, write_summary
 from prl.bench.table import benchmark_table, fitted, not_run
-from prl.machine_load import LoadWatch
 from prl.own_files import check_own, is_own
 from prl.report.figures import Figure
 from prl.report.pages import screen_text, table_text
@@ -83,13 +82,11 @@ def _measure(chosen: Sequence[Benchmark], arguments: argparse.Namespace) -> list
     for name in _FIGURES:
         (folder / name).unlink(missing_ok=True)
     shares = Shares(arguments.build)
-    watch = LoadWatch()
     duration = f", repeated for up to {arguments.time_limit:g} s" if arguments.time_limit else ""
     programs = {}
     for index, (program, rows) in enumerate(groups.items(), 1):
         print(f"bench: [{index}/{len(groups)}] {program.name}: {len(rows)} benchmarks{duration}", flush=True)
         programs[program.name] = _measure_program(rows, arguments, shares)
-    load = watch.load()
 
     summaries = {name: summarise(launched.results) for name, launched in programs.items() if launched.results}
     everything = [row for summary in summaries.values() for row in summary]
@@ -102,7 +99,7 @@ def _measure(chosen: Sequence[Benchmark], arguments: argparse.Namespace) -> list
     notes = {
         "not_run": not_run(everything),
         "failures": failures,
-        "load": load,
+        "has_withheld": any(row.get("withheld") for row in everything),
         "shares": shares,
         "can_measure_limits": (SUITE / "Makefile").is_file(),
         "folder": folder,

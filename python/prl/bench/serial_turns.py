@@ -7,6 +7,7 @@ their serial row, and each of their repetitions keeps the rate of the serial rep
 from __future__ import annotations
 
 import json
+import math
 import re
 import tempfile
 from collections import defaultdict
@@ -14,14 +15,18 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from prl.bench.programs import Benchmark, launch_command, repeated
-from prl.bench.results import Document, is_measurement, short_name
+from prl.bench.results import Document, is_measurement, short_name, withhold
 from prl.bench.speedup import SERIAL_RATE, rate_of, serial_name
 from prl.launcher import OUTPUT
+from prl.measuring import load_guard
+from prl.measuring.busy_threads import threads_of_benchmark
+from prl.measuring.load_guard import MOST_REPEATS
 from prl.measuring.turn_taking import REPETITIONS, Launch, TurnTaking
 
 _WHOLE_ROUND = re.compile(r"/(round|end_to_end|step_cost)/")
 # The more rows share a serial launch, the further apart in time lie the two repetitions of a pair.
 _ROWS_OF_A_GROUP = 6
+_Timed = tuple[Launch, Document]
 
 
 def _groups(rows: Sequence[Benchmark]) -> Iterator[list[Benchmark]]:
@@ -37,8 +42,8 @@ def _groups(rows: Sequence[Benchmark]) -> Iterator[list[Benchmark]]:
             yield [serial, *own[first : first + _ROWS_OF_A_GROUP]]
 
 
-def _time_group(group: Sequence[Benchmark], options: Sequence[str], seconds: float) -> dict[Benchmark, Document]:
-    """The document of each row whose program did not fail. There are none without the serial row's."""
+def _take_turns(group: Sequence[Benchmark], options: Sequence[str], seconds: float) -> dict[Benchmark, _Timed]:
+    """The launch and the document of each row whose program did not fail. There are none without the serial row's."""
     with tempfile.TemporaryDirectory() as folder:
         files = {row: Path(folder, str(place)) for place, row in enumerate(group)}
         # The serial row has the middle turn of each cycle, which is near to all others.
@@ -46,11 +51,12 @@ def _time_group(group: Sequence[Benchmark], options: Sequence[str], seconds: flo
         launches = {}
         for row in (*group[middle:], *group[:middle]):
             command = [word.replace(OUTPUT, str(files[row])) for word in launch_command([row], options)]
-            launches[row] = Launch(command, lambda: seconds)
-        TurnTaking(REPETITIONS).run(list(launches.values()))
+            launches[row] = Launch(command, lambda: seconds, threads_of_benchmark(row.name))
+        TurnTaking(REPETITIONS, seconds_to_wait=lambda: math.inf).run(list(launches.values()))
         if launches[group[0]].failure:
             return {}
-        return {row: json.loads(files[row].read_bytes()) for row in group if not launches[row].failure}
+        working = [row for row in group if not launches[row].failure]
+        return {row: (launches[row], json.loads(files[row].read_bytes())) for row in working}
 
 
 def _add_serial_rates(document: Document, serial: Document) -> None:
@@ -60,10 +66,37 @@ def _add_serial_rates(document: Document, serial: Document) -> None:
         result[SERIAL_RATE] = rate_of(serial_result)
 
 
+def _is_withheld(document: Document) -> bool:
+    return any(result.get("withheld") for result in document["benchmarks"])
+
+
+def _time_group(group: Sequence[Benchmark], options: Sequence[str], seconds: float) -> dict[Benchmark, Document]:
+    """The documents of a group. Rows that other programs have disturbed take turns with the serial row again."""
+    serial, *due = group
+    documents: dict[Benchmark, Document] = {}
+    for repeats_left in range(MOST_REPEATS, -1, -1):
+        timed = _take_turns([serial, *due], options, seconds)
+        due = []
+        for row, (launch, document) in timed.items():
+            serial_launch, serial_document = timed[serial]
+            disturbed = launch if launch.is_withheld else serial_launch
+            if disturbed.is_withheld:
+                withhold(document, disturbed.disturbed_by)
+            elif row != serial:
+                _add_serial_rates(document, serial_document)
+            if row not in documents or _is_withheld(documents[row]):
+                documents[row] = document
+            if repeats_left and row != serial and _is_withheld(document):
+                due += [row] if load_guard.GUARD.may_repeat(launch.cores, launch.seconds) else []
+        if not due:
+            break
+    return documents
+
+
 def time_in_turns(
     rows: Sequence[Benchmark], repetitions: int, min_time_seconds: float, timeout_seconds: float, quiet: bool = False
 ) -> dict[Benchmark, Document]:
-    """Google Benchmark's document for each of the rows that has taken turns. A serial row keeps its first one."""
+    """Google Benchmark's document for each of the rows that has taken turns. A serial row keeps its first result."""
     timed: dict[Benchmark, Document] = {}
     for group in _groups(rows):
         serial = group[0]
@@ -71,7 +104,6 @@ def time_in_turns(
             print(f"bench: timing rows in turns with {short_name(serial.name)}", flush=True)
         documents = _time_group(group, repeated([serial], repetitions, min_time_seconds), timeout_seconds)
         for row, document in documents.items():
-            if row != serial:
-                _add_serial_rates(document, documents[serial])
-            timed.setdefault(row, document)
+            if row not in timed or _is_withheld(timed[row]):
+                timed[row] = document
     return timed

@@ -2,6 +2,9 @@
 
 A machine's speed changes within a second, so short turns let every row meet the same states. Each run keeps its own
 clock and writes its usual record. The runner's side is runner/process/turns.hpp.
+
+Between turns the group waits for a quiet moment (load_guard.py), so another program disturbs only the turn in which it
+becomes busy.
 """
 
 from __future__ import annotations
@@ -10,8 +13,12 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
+from functools import partial
+from typing import Any, TypeVar
 
 from prl.launcher import BenchmarkError
+from prl.measuring import load_guard
+from prl.measuring.load_guard import SecondsLeft, Timing, ignores_load
 from prl.measuring.series import Series, order_of_pass
 from prl.measuring.warm import WarmProgram
 from prl.memory import available_bytes
@@ -21,6 +28,8 @@ REPETITIONS = -1  # in place of the rounds of a turn: a turn is one repetition o
 _MEMORY_SHARE = 1 / 3
 # A run that has finished its rounds may write its record even if the time limit has passed.
 _ENDING_SECONDS = 10.0
+_MOST_LOST_SHARE = 0.03  # of a launch's timed seconds
+_Result = TypeVar("_Result")
 # A line of `--progress plain` (runner/cli/progress.cpp).
 _PROGRESS = re.compile(r"^round \S+ +(\d+) steps +\d+ steps/s(.*?) +\S+ left$", re.MULTILINE)
 
@@ -31,16 +40,31 @@ class Launch:
 
     command: Sequence[str]
     allowed_seconds: Callable[[], float]  # for its next turn
+    cores: int = 1  # that it keeps busy
     turns: int = 0
     rows_alive: int = 0
     started_alone: bool = True
     failure: str = ""
     program: WarmProgram = field(default_factory=WarmProgram)
     printed: str = ""  # its standard error up to its last turn
+    timings: dict[int, Timing[Any]] = field(default_factory=dict)  # by the index of each timed span of its program
 
     @property
     def seconds(self) -> float:
         return sum(seconds for _, seconds in self.program.spans)
+
+    @property
+    def disturbed_by(self) -> list[str]:
+        """The programs that have disturbed its turns, unless they took only a small share of its time."""
+        timings = sorted(self.timings.values(), key=lambda timing: timing.lost_seconds, reverse=True)
+        lost_seconds = sum(timing.lost_seconds for timing in timings)
+        if lost_seconds <= _MOST_LOST_SHARE * sum(timing.usage.seconds for timing in timings):
+            return []
+        return list(dict.fromkeys(name for timing in timings for name in timing.disturbed_by))
+
+    @property
+    def is_withheld(self) -> bool:
+        return bool(self.disturbed_by) and not self.failure and not ignores_load()
 
     def status(self) -> str:
         """The run's seconds so far, and the steps and the return that it last reported."""
@@ -73,9 +97,19 @@ class TurnTaking:
     With `whole_runs`, start-up and exit are timed too, so every launch has the machine to itself for both.
     With REPETITIONS for `rounds`, the launches are benchmark programs. They are small, so they start together, and
     they keep their order, so that none has two turns in a row.
+    `seconds_to_wait` limits the waits for a quiet moment.
     """
 
-    def __init__(self, rounds: int, tick: Callable[[], None] = lambda: None, whole_runs: bool = False):
+    def __init__(
+        self,
+        rounds: int,
+        tick: Callable[[], None] = lambda: None,
+        whole_runs: bool = False,
+        seconds_to_wait: SecondsLeft = lambda: 0.0,
+    ):
+        self.rounds = rounds
+        self._seconds_to_wait = seconds_to_wait
+        self._most_cores = 1
         self._settings = [] if rounds == REPETITIONS else [f"PRL_TURN_ROUNDS={rounds}"]
         self._reverses = rounds != REPETITIONS
         self._tick = tick
@@ -85,6 +119,7 @@ class TurnTaking:
     def run(self, launches: Sequence[Launch]) -> None:
         """Runs all launches to their end. Where memory is short, they take turns in several batches."""
         waiting = list(launches)
+        self._most_cores = max((launch.cores for launch in launches), default=1)
         while waiting:
             with ExitStack() as programs:
                 for launch in waiting:
@@ -95,6 +130,13 @@ class TurnTaking:
                 self._finish(alive)
             self._all_fit = len(alive) == len(launches)
             waiting = waiting[len(alive) :]
+
+    def _timed(self, launch: Launch, span: Callable[[], _Result]) -> _Result:
+        """Runs one span of the launch. Small rows wait as long as the largest, so that all meet the same states."""
+        load_guard.GUARD.wait(self._most_cores, self._seconds_to_wait)
+        timing = load_guard.GUARD.once(span, launch.cores, self._seconds_to_wait)
+        launch.timings[len(launch.program.spans) - 1] = timing
+        return timing.result
 
     def _start_all(self, launches: list[Launch]) -> list[Launch]:
         for launch in launches:
@@ -110,7 +152,9 @@ class TurnTaking:
         alive = []
         for launch in launches:
             alive.append(launch)
-            if launch.allowed_seconds() > 0:
+            if launch.allowed_seconds() > 0 and self.whole_runs:
+                self._timed(launch, partial(self._start_all, [launch]))
+            elif launch.allowed_seconds() > 0:
                 self._start_all([launch])
             if available_bytes() < reserve:
                 break
@@ -128,6 +172,9 @@ class TurnTaking:
         if launch.allowed_seconds() <= 0:
             launch.failure = "the time ran out between its turns"
             return None
+        return self._timed(launch, partial(self._continue, launch))
+
+    def _continue(self, launch: Launch) -> bool | None:
         launch.turns += 1
         launch.program.give("continue")
         with _noting_failure(launch):
@@ -145,7 +192,7 @@ class TurnTaking:
             self._end_all(finished)
             return
         for launch in finished:
-            self._end_all([launch])
+            self._timed(launch, partial(self._end_all, [launch]))
 
     def _end_all(self, finished: list[Launch]) -> None:
         """The runs write their records and end at once."""

@@ -21,6 +21,7 @@ from prl.study.command_line import parse_arguments
 from prl.study.costs.measuring import measured_costs
 from prl.study.machine.build import BuildError
 from prl.study.plan_text import announce, print_dry_run
+from prl.study.planning.profile import SMOKE
 from prl.study.planning.runs import Stage
 from prl.study.planning.task import Costs, Task
 from prl.study.request import listed_studies, load_task
@@ -81,6 +82,7 @@ def run_task(task: Task) -> dict[str, str]:
     """Runs what is due and writes plan.json. Returns why configurations failed, by name. Raises ValueError."""
     earlier = EarlierPlan(task.records)
     execution = Execution(task.build, task.records, kept=earlier.records, trusts_estimates=not task.outside)
+    execution.waits = task.profile.name != SMOKE
     execution.prepare()
     costs = measured_costs(task, execution)
     execution.deadline = task.deadline
@@ -103,6 +105,7 @@ def run_task(task: Task) -> dict[str, str]:
         due |= take_over(rows, execution, due, progress)
         execution.run_stages(task.urgent(chosen), due, progress)
         execution.run_stages(chosen, due, progress)
+        execution.time_withheld_again(chosen, progress)
         if optimum := task.due_optimum():
             optimum.compute(execution, progress)
     finally:

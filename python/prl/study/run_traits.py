@@ -6,7 +6,6 @@ import re
 from collections.abc import Mapping
 from statistics import median
 
-from prl.machine_load import RUN_LIMIT
 from prl.records import Record
 from prl.study.quantities import SAME_WORK
 
@@ -75,7 +74,7 @@ def _has_uneven_steps(record: Record) -> bool:
     if not are_uneven(step_seconds) or record.get("oversubscribed"):
         return False
     if "other_load" in record:
-        return bool(record["other_load"] <= RUN_LIMIT)
+        return True  # The report has withheld the runs that other programs disturbed.
     # The load of a short run is unknown, and a few interruptions can double its mean.
     return bool(step_seconds["p99"] > step_seconds["mean"])
 

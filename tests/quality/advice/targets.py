@@ -95,7 +95,7 @@ def judge(index: int, program: Path, python: str) -> Record:
         "commit": tree_commit(),
         "program_commit": describe_build(program).build["commit"],
         "seeds": list(_SEEDS),
-        "machine_load": found["machine_load"],
+        "disturbed_by": found["disturbed_by"],
         "target": target,
         "compared_at": search.get("return"),
         "settings_tried": len(search.get("tried", ())),

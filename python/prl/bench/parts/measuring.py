@@ -22,7 +22,9 @@ from prl.bench.parts.rows import PYTHON_ENVIRONMENTS
 from prl.bench.passes import Launched, in_passes, launch_rows
 from prl.bench.programs import Benchmark, repeated
 from prl.bench.results import Result, short_name, was_not_run
+from prl.measuring.busy_threads import threads_of_options
 from prl.measuring.series import another_pass_fits
+from prl.options import typed
 
 PASSES = 9
 _FEWEST_PASSES = 6  # the fewest values whose range is a 95 % interval of their median
@@ -80,11 +82,16 @@ def _launch(rows: Sequence[Benchmark], min_seconds: float) -> Launched:
         # An interpreter's first steps are slow, and it stays only while the repetitions of its row follow each other.
         launched.run(rows, [f"--benchmark_min_time={min_seconds}", f"--benchmark_repetitions={_REPETITIONS + 1}"])
         steady = [row for row in launched.results if row.get("repetition_index") or row.get("error_occurred")]
-        launched.results = steady + [_bare_python_loop(name) for name in PYTHON_ENVIRONMENTS]
+        launched.results = steady
+        for name in PYTHON_ENVIRONMENTS:
+            launched.time_part(partial(_bare_python_loop, name), 1)
     else:
         launched.run(rows, repeated(rows, 1 if program.name in _SLOW_PROGRAMS else _REPETITIONS, min_seconds))
     measured = {short_name(row["name"]) for row in launched.results if not was_not_run(row)}
-    launched.results += trainings.results(program.parents[1] / "prl", measured)
+    for training in trainings.TRAININGS:
+        if training.benchmark in measured:
+            threads = threads_of_options(typed(training.options.split()))
+            launched.time_part(partial(trainings.result_of, training, program.parents[1] / "prl"), threads)
     return launched
 
 

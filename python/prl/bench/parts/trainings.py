@@ -94,17 +94,13 @@ def _trainings() -> Iterator[Training]:
 TRAININGS = tuple(_trainings())
 
 
-def results(prl: Path, measured: set[str]) -> Iterator[dict[str, Any]]:
-    """Runs the training of each benchmark in `measured`, and yields its part's cost in Google Benchmark's form."""
-    for training in TRAININGS:
-        if training.benchmark not in measured:
-            continue
-        launcher = mpirun(2, prl) if "--collect mpi" in training.options else []
-        command = [*launcher, str(prl), "train", *f"{training.options} {_COMMON}".split(), "--record", OUTPUT]
-        result = {"name": training.name, "run_type": "iteration", "time_unit": "s", "command": training.options}
-        try:
-            seconds = training.seconds(run_for_document("prl train", command, _TIMEOUT_SECONDS))
-        except BenchmarkError as error:
-            yield result | {"error_occurred": True, "error_message": str(error), "real_time": 0.0}
-        else:
-            yield result | {"iterations": 1, "real_time": seconds, "cpu_time": seconds, "units/s": 1 / seconds}
+def result_of(training: Training, prl: Path) -> dict[str, Any]:
+    """Runs the training, and returns its part's cost in Google Benchmark's form."""
+    launcher = mpirun(2, prl) if "--collect mpi" in training.options else []
+    command = [*launcher, str(prl), "train", *f"{training.options} {_COMMON}".split(), "--record", OUTPUT]
+    result = {"name": training.name, "run_type": "iteration", "time_unit": "s", "command": training.options}
+    try:
+        seconds = training.seconds(run_for_document("prl train", command, _TIMEOUT_SECONDS))
+    except BenchmarkError as error:
+        return result | {"error_occurred": True, "error_message": str(error), "real_time": 0.0}
+    return result | {"iterations": 1, "real_time": seconds, "cpu_time": seconds, "units/s": 1 / seconds}

@@ -10,6 +10,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
+from prl.measuring.load_guard import withheld_text
 from prl.report.records.archive import records_in, unpacked
 from prl.report.records.migrate import read_plan
 from prl.report.records.stored_studies import studies_in
@@ -19,6 +20,7 @@ from prl.study.planning.study import Study
 from prl.study.problem.modes import MOSTLY
 from prl.study.running.earlier_plan import origin_of, with_stale_calibrations
 from prl.study.running.freshness import RecordError, read_json, read_measurement
+from prl.study.running.unsound import may_be_withheld, withheld_for
 
 Record = dict[str, Any]
 
@@ -34,6 +36,7 @@ class RecordSet:
     gpu_kernels: dict[str, Any] | None = None  # what experiments/gpu.sh has left
     folder: Path = Path()  # that holds the files, while the results are open
     stale: dict[str, str] = field(default_factory=dict)  # by cell whose records are an earlier plan's: the reason
+    withheld: dict[str, list[str]] = field(default_factory=dict)  # by record that is left out: the busy programs
 
     @cached_property
     def estimated(self) -> dict[str, Any]:
@@ -144,20 +147,29 @@ def _load_folder(folder: Path, read: Callable[[Path, str], Record]) -> RecordSet
         raise RecordError(f"{folder}/plan.json is missing: no records there; run `make reproduce` first")
     plan = with_stale_calibrations(read_plan(folder))
     runs: dict[str, dict[int, Record]] = {}
+    withheld: dict[str, list[str]] = {}
+    disturbed_cells: dict[str, str] = {}
     for run in plan["runs"]:
         path = folder / run["record"]
         if path.exists():
             record = read(path, run.get("kind", "train"))
             if share := plan["cells"].get(run["cell"], {}).get("blocking_share"):
                 record = _with_blocking(record, share)
+            if plan["cells"].get(run["cell"], {}).get("timed") and may_be_withheld(path):
+                if programs := withheld_for(record):
+                    withheld[run["record"]] = programs
+                    disturbed_cells[run["cell"]] = withheld_text(programs)
+                    continue
             runs.setdefault(run["cell"], {})[run["replicate"]] = record
     failed = gpu.stand_in_cells(plan, runs) | _failed_cells(plan, runs)
     whole = {cell: of_cell for cell, of_cell in runs.items() if cell not in failed}
+    without_timing = {cell: reason for cell, reason in disturbed_cells.items() if cell not in whole}
     return RecordSet(
         plan=plan,
         calibration=plan.get("calibration", {}),
         runs=whole,
-        missing=_missing_reasons(plan, set(whole), failed),
+        missing=_missing_reasons(plan, set(whole), without_timing | failed),
+        withheld=withheld,
         optimum=_read_optimum(folder, plan),
         studies=studies_in(plan),
         gpu_kernels=gpu.read_kernels(folder),

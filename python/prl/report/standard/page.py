@@ -8,7 +8,6 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from prl.machine_load import RUN_LIMIT
 from prl.modes import network_name
 from prl.report import numbers
 from prl.report.estimates.fastest import fastest
@@ -47,13 +46,12 @@ def remarks_table(group: Group) -> Table:
     for cell in group.measured:
         steps = run_traits.uneven_step_seconds(cell.runs) if group.timed else {}
         times = [numbers.duration(steps.get(key)) for key in ("median", "p99", "max")]
-        load = max(run.get("other_load", 0.0) for run in cell.runs.values()) if group.timed else 0.0
-        figures = [*times, numbers.whole(cell.late_speed), numbers.percent(load if load > RUN_LIMIT else None)]
+        figures = [*times, numbers.whole(cell.late_speed)]
         texts = [_changes(cell, group.baseline_of(cell)), cell.in_any_run("traceback")]
         if any(figures) or any(texts):
             rows.append(Row([cell.title, *figures, *texts]))
     times_of_steps = ("median step", "99th percentile", "longest step")
-    others = ("steps/s in the second half", "CPU time of other programs", "differences from its baseline", "traceback")
+    others = ("steps/s in the second half", "differences from its baseline", "traceback")
     table = Table(f"{group.name}.remarks", ("configuration", *times_of_steps, *others), rows, folder=group.study.name)
     return table.without_empty_columns()
 

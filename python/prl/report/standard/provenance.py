@@ -6,7 +6,6 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable
 
-from prl.machine_load import RUN_LIMIT
 from prl.records import Record
 from prl.report.estimates.measured import Measured
 from prl.report.records import RecordSet
@@ -72,7 +71,7 @@ def missing_records(records: RecordSet, only: str = "") -> list[str]:
     """The planned records that are absent from configurations which have other runs."""
     missing = []
     for run in records.plan["runs"]:
-        present = records.runs.get(run["cell"])
+        present = run["record"] not in records.withheld and records.runs.get(run["cell"])
         if present and run["replicate"] not in present and only in ("", records.study_of(run["cell"])):
             missing.append(run["record"])
     return missing
@@ -83,12 +82,10 @@ def failed_cells(study: StudyResults) -> list[str]:
     return list(dict.fromkeys(run["cell"] for run in _planned_runs(study) if run["record"] in failures))
 
 
-def was_busy(records: RecordSet, cells: Iterable[str]) -> bool:
-    """Whether other programs disturbed at least a quarter of these configurations' timed runs."""
-    timed = [cell for cell in set(cells) if records.plan["cells"][cell].get("timed")]
-    loads = [run["other_load"] for cell in timed for run in records.runs.get(cell, {}).values() if "other_load" in run]
-    busy = sum(load > RUN_LIMIT for load in loads)
-    return busy > 0 and 4 * busy >= len(loads)
+def withheld_runs(records: RecordSet, only: str = "") -> list[list[str]]:
+    """For each run of one study, or of all, whose timing is withheld: the programs that disturbed it."""
+    runs = [run for run in records.plan["runs"] if run["record"] in records.withheld]
+    return [records.withheld[run["record"]] for run in runs if only in ("", records.study_of(run["cell"]))]
 
 
 def runs_on_unequal_cores(records: RecordSet, cells: Iterable[str]) -> int:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from functools import cache
 from pathlib import Path
 
 _CPUS = Path("/sys/devices/system/cpu")
@@ -13,6 +14,11 @@ def _core_of(cpu: int) -> str:
         return (_CPUS / f"cpu{cpu}/topology/thread_siblings_list").read_text(encoding="ascii")
     except OSError:
         return str(cpu)
+
+
+@cache
+def physical_cores(cpus: frozenset[int]) -> int:
+    return len(set(map(_core_of, cpus)))
 
 
 def cpus_of_separate_cores(count: int) -> list[int]:

@@ -10,6 +10,7 @@ from prl.input_file import load_toml
 from prl.suite import SUITE
 
 FOLDER = SUITE / "experiments"
+SMOKE = "smoke"
 
 
 @dataclass(frozen=True)

@@ -7,8 +7,8 @@ import math
 import os
 import sys
 import time
-from collections import defaultdict, deque
-from collections.abc import Sequence
+from collections import defaultdict
+from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
@@ -21,18 +21,22 @@ from typing import Any
 from prl.study.command.progress import what_was_read
 from prl.study.machine.build import Build
 from prl.study.machine.hosts import command_across
-from prl.study.running.freshness import RecordError, append_fields, check_provenance, is_fresh, read_measurement, remove_stale
+from prl.study.running.freshness import RecordError, append_fields, check_provenance, is_fresh, read_measurement, remove_stale, write_json
 from prl.study.planning.runs import THEN, Run, Stage
 from prl.study.running.import_path import finding_prl, import_settings
 from prl.study.running.progress import Progress
-from prl.study.warning import warn
+from prl.study.running.retaken_turns import has_same_turns, replace_disturbed_turns
 from prl.study.running.scratch import Scratch
 from prl.study.running.sittings import compared_cells, to_repeat
+from prl.study.running.unsound import LOST_WORKER, lost_a_worker, withheld_for
 from prl import core_distance
 from prl.core_distance import CoreDistance
 from prl.launcher import BenchmarkError, Child
-from prl.machine_load import RUN_LIMIT, LoadWatch
+from prl.machine_load import Usage
+from prl.measuring import load_guard
+from prl.measuring.busy_threads import threads_of_options
 from prl.measuring.copies import Copies
+from prl.measuring.load_guard import MOST_REPEATS
 from prl.measuring.series import Series, Speedup, spread
 from prl.measuring.turn_taking import Launch, TurnTaking
 from prl.measuring.warm import WarmProgram
@@ -44,15 +48,27 @@ _TIMEOUT_FACTOR = 20.0
 _TIMEOUT_AT_LEAST_SECONDS = 180.0
 _REPEAT_MARGIN = 1.25  # a repeat may be slower than the run that it replaces
 _LOAD_AT_LEAST_SECONDS = 0.3  # the kernel counts busy time in hundredths of a second
-# The system's own services disturb a single run now and then, so a warning takes several among the latest timed runs.
-_LATEST_RUNS = 12
-_DISTURBED_RUNS = 3
 _SERIES = ("curve", "diagnostics", "seconds")  # They make most of a record, and hold only numbers.
 
 
 def budget_key(stage: Stage) -> str:
     """Under which the progress counts a stage's seconds for open questions."""
     return f"{stage.study}.{stage.group}"
+
+
+def _busy_threads(run: Run) -> int:
+    return max(threads_of_options(dict(run.cell.options)), run.cell.ranks, int(run.cell.copies))
+
+
+def _load_fields(usages: Sequence[Usage], disturbed_by: Sequence[str]) -> dict[str, Any]:
+    """What a record keeps of the load during its timed spans."""
+    seconds = sum(usage.seconds for usage in usages)
+    if not seconds:
+        return {}
+    fields = {"steal": round(sum(usage.steal * usage.seconds for usage in usages) / seconds, 3)}
+    if seconds >= _LOAD_AT_LEAST_SECONDS:
+        fields["other_load"] = round(sum(usage.other_load * usage.seconds for usage in usages) / seconds, 3)
+    return {**fields, "disturbed_by": list(disturbed_by)}
 
 
 @dataclass
@@ -71,8 +87,9 @@ class Execution:
     _taken: dict[str, float] = field(default_factory=dict)  # by cell: the seconds of its last run
     repeats_passes: bool = False  # so that each is from one sitting
     sitting: str = field(default_factory=lambda: datetime.now(UTC).isoformat())
-    _latest_loads: deque[float] = field(default_factory=lambda: deque(maxlen=_LATEST_RUNS))
-    _warned_of_load: bool = False
+    waits: bool = True  # for a quiet moment, and to time again what other programs have disturbed
+    _withheld: set[str] = field(default_factory=set)  # records of this call that other programs have disturbed
+    _lost_workers: set[str] = field(default_factory=set)  # records of the runs that were repeated for a lost worker
     first_pass_was_cut: bool = False  # by the deadline, so the same budget would get no further
     _whole_runs: dict[str, Launch] = field(default_factory=dict)  # by record: the whole trainings that take turns now
 
@@ -133,6 +150,23 @@ class Execution:
             if stage.budget_seconds:
                 progress.dropped(budget_key(stage))
 
+    def time_withheld_again(self, stages: Sequence[Stage], progress: Progress) -> None:
+        """Repeats this call's disturbed runs, if the programs that disturbed them have come to rest meanwhile."""
+        runs = [run for stage in stages for run in stage.runs if run.record in self._withheld]
+        due = {run.record for run in runs if not self._too_late_for(run) and load_guard.GUARD.is_quiet(_busy_threads(run))}
+        if not self.waits or not due:
+            return
+        for run in runs:
+            if run.record in due:
+                self._settled.remove(run.record)
+                progress.added(run.record, run.estimate_seconds, "repeats")
+        # As a further sitting, it also repeats the other run of each pair.
+        self.sitting = datetime.now(UTC).isoformat()
+        self.run_stages([replace(stage, budget_seconds=0.0) for stage in stages], due, progress)
+        # The earlier record of a repeat that the deadline has cut stays in the plan, for its digest.
+        for record in due:
+            self.postponed.pop(record, None)
+
     def _series_of(self, stage: Stage, due: set[str], progress: Progress) -> Series[str, Any]:
         if any(run.turn_rounds for run in stage.runs):
             return self._in_turns(stage, due, progress)
@@ -144,7 +178,7 @@ class Execution:
         """A pass is one launch of every row. If any of its runs is due, all are done, so that they take turns."""
         rounds = max(run.turn_rounds for run in stage.runs)
         whole_runs = any(run.cell.times_whole_runs for run in stage.runs)
-        taking = TurnTaking(rounds, partial(self._show_turns, stage, progress), whole_runs)
+        taking = TurnTaking(rounds, partial(self._show_turns, stage, progress), whole_runs, self._seconds_to_wait)
 
         def take(_: str, index: int) -> bool:
             planned = [run for run in stage.runs if run.replicate == index + 1]
@@ -180,42 +214,89 @@ class Execution:
                 spent += min(launch.seconds, run.estimate_seconds)
         progress.running([f"{stage.title}, in turns"], rows, spent)
 
-    def _run_in_turns(self, runs: list[Run], taking: TurnTaking, progress: Progress) -> None:
-        # The baseline is a group's first row. In the middle of the order, its turns are nearest to all others.
-        middle = len(runs) // 2
-        runs = runs[middle:] + runs[:middle]
-        launches = []
+    def _seconds_to_wait(self) -> float:
+        return self.deadline - time.monotonic() if self.waits else 0.0
+
+    def _take_turns(self, runs: list[Run], taking: TurnTaking) -> dict[Run, Launch]:
+        launches = {}
         for run in runs:
             command = [*self._scratch.mpi_settings, *self.command(run)]
             copies = run.cell.copies
             program = Copies(copies, self._scratch.folder) if copies else WarmProgram(folder=self._scratch.folder)
-            launches.append(Launch(command, partial(self._allowed_seconds, run), program=program))
+            launches[run] = Launch(command, partial(self._allowed_seconds, run), _busy_threads(run), program=program)
             if taking.whole_runs:
-                self._whole_runs[run.record] = launches[-1]
+                self._whole_runs[run.record] = launches[run]
+        taking.run(list(launches.values()))
+        self._whole_runs.clear()
+        return launches
+
+    def _retake_turns(self, launches: dict[Run, Launch], taking: TurnTaking) -> None:
+        """Launches the disturbed runs again, for those of their turns that were disturbed."""
+        for _ in range(MOST_REPEATS):
+            records = {}
+            seconds = 0.0
+            for run, launch in launches.items():
+                if launch.is_withheld:
+                    if load_guard.GUARD.may_repeat(launch.cores, launch.seconds, lambda: self._seconds_to_wait() - seconds):
+                        records[run] = self._written(run)
+                        seconds += launch.seconds
+            records = {run: record for run, record in records.items() if record}
+            if not records:
+                return
+            for run, again in self._take_turns(list(records), taking).items():
+                record, record_again = records[run], {} if again.failure else self._written(run)
+                if record_again and not has_same_turns(launches[run], record, again, record_again):
+                    launches[run] = again
+                    continue
+                if record_again:
+                    replace_disturbed_turns(launches[run], record, again, record_again, taking.rounds)
+                write_json(self.running / run.record, record)
+
+    def _written(self, run: Run) -> dict[str, Any]:
+        """The record that a run has just written, or an empty one if it gives no result. _accept() says why."""
+        try:
+            record = read_measurement(self.running / run.record, run.record_kind)
+        except RecordError:
+            return {}
+        return {} if lost_a_worker(record) else record
+
+    def _run_in_turns(self, runs: list[Run], taking: TurnTaking, progress: Progress) -> None:
+        # The baseline is a group's first row. In the middle of the order, its turns are nearest to all others.
+        middle = len(runs) // 2
+        runs = runs[middle:] + runs[:middle]
         seen: dict[str, Any] = {"sitting": self.sitting, "started_at": datetime.now(UTC).timestamp()}
         before = self._cores.look()
-        watch = LoadWatch(os.sched_getaffinity(0))
         begin = time.monotonic()
-        taking.run(launches)
-        self._whole_runs.clear()
+        launches = self._take_turns(runs, taking)
         seconds = time.monotonic() - begin
         if time.monotonic() >= self.deadline and not self._taken:
             self.first_pass_was_cut = True
-        seen["steal"] = round(watch.load().steal, 3)
-        if seconds >= _LOAD_AT_LEAST_SECONDS and not any(launch.failure for launch in launches):
-            seen["other_load"] = round(watch.load().lost, 3)
-            self._warn_if_busy(seen["other_load"], progress)
         if before.round_trip_seconds:
             seen["cores"] = self._cores.document(before, self._cores.look(), 0)
-        for run, launch in zip(runs, launches, strict=True):
+        self._retake_turns(launches, taking)
+        repeats = []
+        for run, launch in launches.items():
             turns: dict[str, Any] = {"count": launch.turns, "rows_alive": launch.rows_alive, "started_alone": launch.started_alone}
             if taking.whole_runs:
                 turns["spans"] = launch.program.spans
             if isinstance(launch.program, Copies):
                 turns["spans_by_copy"] = launch.program.spans_by_copy
-            reason = launch.failure or self._accept(run, seen | {"turns": turns})
-            own_seconds = launch.seconds if taking.whole_runs else seconds / len(runs)
-            self._note(run, reason, own_seconds, 1.0, progress)
+            load = _load_fields([timing.usage for timing in launch.timings.values()], launch.disturbed_by)
+            reason = launch.failure or self._accept(run, seen | load | {"turns": turns})
+            if self._repeats_for_lost_worker(run, reason, progress):
+                repeats.append(run)
+            else:
+                self._note(run, reason, launch.seconds if taking.whole_runs else seconds / len(runs), 1.0, progress)
+        if repeats:
+            self._run_in_turns(repeats, taking, progress)
+
+    def _repeats_for_lost_worker(self, run: Run, reason: str, progress: Progress) -> bool:
+        """A run gets one further try. If that loses a worker too, the run fails."""
+        if reason != LOST_WORKER or run.record in self._lost_workers:
+            return False
+        self._lost_workers.add(run.record)
+        progress.say(f"{run.title}: {reason}; it is repeated")
+        return True
 
     def _repeat_pass(self, stages: Sequence[Stage], cells: set[str], replicate: int, progress: Progress) -> None:
         """It follows the pass's missing runs, so a short budget goes to those, and one that fails repeats nothing."""
@@ -320,7 +401,13 @@ class Execution:
                 progress.running([f"{run.title} ({child.seconds:.0f} s)" for run, child in active])
                 for run, child in [pair for pair in active if pair[1].poll() is not None]:
                     active.remove((run, child))
-                    self._finish(run, child, 1.0 / slots, progress)
+                    seconds = child.seconds
+                    with child:
+                        reason = child.reason() if child.poll() != 0 else self._accept(run, None)
+                    if self._repeats_for_lost_worker(run, reason, progress):
+                        waiting.append(run)
+                    else:
+                        self._note(run, reason, seconds, 1.0 / slots, progress)
         finally:
             for _, child in active:
                 child.__exit__()
@@ -333,50 +420,58 @@ class Execution:
         for run in runs[1:]:
             command += [THEN, *self._arguments(run)]
         estimate = sum(run.estimate_seconds for run in runs) or 1.0
-        watch = LoadWatch(os.sched_getaffinity(0))
-        with Child(command, self._allowed_seconds(*runs)) as child:
-            status = child.finish(lambda: progress.running([f"{runs[0].title} and {len(runs) - 1} more ({child.seconds:.0f} s)"]))
-            seen = {"steal": round(watch.load().steal, 3)}
-            for run in runs:
-                reason = child.reason() if status and not (self.running / run.record).exists() else self._accept(run, seen)
-                self._note(run, reason, child.seconds * run.estimate_seconds / estimate, 1.0, progress)
+
+        def launch() -> tuple[str, float]:
+            with Child(command, self._allowed_seconds(*runs)) as child:
+                status = child.finish(lambda: progress.running([f"{runs[0].title} and {len(runs) - 1} more ({child.seconds:.0f} s)"]))
+                return child.reason() if status else "", child.seconds
+
+        (failure, seconds), load = self._undisturbed(launch, runs)
+        for run in runs:
+            reason = failure if failure and not (self.running / run.record).exists() else self._accept(run, dict(load))
+            self._note(run, reason, seconds * run.estimate_seconds / estimate, 1.0, progress)
+
+    def _undisturbed(self, launch: Callable[[], tuple[str, float]], runs: Sequence[Run]) -> tuple[tuple[str, float], dict[str, Any]]:
+        """Repeats a launch that other programs disturb. Returns why it failed and its seconds, and its load's fields."""
+        # The ranks that a cluster's launcher starts are not our descendants, and would count as other programs.
+        if not any(run.cell.timed for run in runs) or runs[0].hosts:
+            return launch(), {}
+        threads = max(map(_busy_threads, runs))
+        awaits_children = not runs[0].program or runs[0].record_kind == COMMAND
+        timing = load_guard.GUARD.until_quiet(launch, threads, self._seconds_to_wait, awaits_children, lambda result: not result[0])
+        return timing.result, _load_fields([timing.usage], timing.disturbed_by)
 
     def _run_alone(self, run: Run, progress: Progress) -> None:
         """With the machine for itself. Its record keeps its wall time, and how the cores lay before and after it."""
-        before, begin, command, reason = self._cores.look(), time.monotonic(), self.command(run), ""
-        seen: dict[str, Any] = {"sitting": self.sitting, "started_at": datetime.now(UTC).timestamp()}
+        before, command = self._cores.look(), self.command(run)
+        seen: dict[str, Any] = {"sitting": self.sitting}
 
-        def tick() -> None:
-            progress.running([f"{run.title} ({time.monotonic() - begin:.0f} s)"])
+        def launch() -> tuple[str, float]:
+            begin, reason = time.monotonic(), ""
+            seen["started_at"] = datetime.now(UTC).timestamp()
 
-        watch = LoadWatch(os.sched_getaffinity(0))
-        if warm := run.cell.warm:
-            try:
-                self._warm[warm].turn(command, self._arguments(run), self._allowed_seconds(run), run.cell.name, tick)
-            except BenchmarkError as error:
-                reason = str(error)
-        else:
-            with Child(command, self._allowed_seconds(run)) as child:
-                reason = child.reason() if child.finish(tick) else ""
-                seen["wall_seconds"] = child.seconds
-            # Another program may leave processes that nobody waits for, whose CPU time would count as that of others.
-            may_leave_processes = run.program and run.record_kind != COMMAND
-            if not (reason or run.hosts or may_leave_processes) and seen["wall_seconds"] >= _LOAD_AT_LEAST_SECONDS:
-                seen["other_load"] = round(watch.load().lost, 3)
-                self._warn_if_busy(seen["other_load"], progress)
-        seen["steal"] = round(watch.load().steal, 3)
+            def tick() -> None:
+                progress.running([f"{run.title} ({time.monotonic() - begin:.0f} s)"])
+
+            if warm := run.cell.warm:
+                try:
+                    self._warm[warm].turn(command, self._arguments(run), self._allowed_seconds(run), run.cell.name, tick)
+                except BenchmarkError as error:
+                    reason = str(error)
+            else:
+                with Child(command, self._allowed_seconds(run)) as child:
+                    reason = child.reason() if child.finish(tick) else ""
+                    seen["wall_seconds"] = child.seconds
+            return reason, time.monotonic() - begin
+
+        (reason, seconds), load = self._undisturbed(launch, [run])
         if before.round_trip_seconds:
             seen["cores"] = self._cores.document(before, self._cores.look(), 0)
-        self._note(run, reason or self._accept(run, seen), time.monotonic() - begin, 1.0, progress)
-
-    def _warn_if_busy(self, other_load: float, progress: Progress) -> None:
-        self._latest_loads.append(other_load)
-        high_loads = [load for load in self._latest_loads if load > RUN_LIMIT]
-        if len(high_loads) >= _DISTURBED_RUNS and not self._warned_of_load:
-            self._warned_of_load = True
-            progress.close()
-            least = f"{100 * min(high_loads):.0f} %"
-            warn(f"other processes or virtual machines took at least {least} of the cores, so timings are unreliable")
+        reason = reason or self._accept(run, seen | load)
+        if self._repeats_for_lost_worker(run, reason, progress):
+            self._run_alone(run, progress)
+        else:
+            self._note(run, reason, seconds, 1.0, progress)
 
     @staticmethod
     def _timeout(run: Run) -> float:
@@ -387,13 +482,6 @@ class Execution:
         if not (self.trusts_estimates and all(run.estimate_seconds for run in runs)):
             return left
         return min(left, sum(map(self._timeout, runs)))
-
-    def _finish(self, run: Run, child: Child, share: float, progress: Progress) -> None:
-        """`share`: the part of the machine that the run had."""
-        seconds = child.seconds
-        with child:
-            reason = child.reason() if child.poll() != 0 else self._accept(run, None)
-        self._note(run, reason, seconds, share, progress)
 
     def _note(self, run: Run, reason: str, seconds: float, share: float, progress: Progress) -> None:
         """`reason`: why the run failed; empty if it did not."""
@@ -425,6 +513,8 @@ class Execution:
             return str(error)
         if run.hosts and len(record.get("hosts", run.hosts)) != len(run.hosts):
             return f"its ranks were to span {len(run.hosts)} hosts, but ran on {len(record['hosts'])}"
+        if lost_a_worker(record):
+            return LOST_WORKER
         if seen and run.record_kind == COMMAND:
             seen.pop("wall_seconds", None)  # The record's own leaves out the measuring program.
         described = {key: value for key, value in record.items() if key not in _SERIES}
@@ -434,5 +524,8 @@ class Execution:
             append_fields(written, seen)
         final = self.records / run.record
         written.replace(final)
+        self._withheld.discard(run.record)
+        if withheld_for(seen or {}):
+            self._withheld.add(run.record)
         remove_stale(final, self.kept)
         return ""

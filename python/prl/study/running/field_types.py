@@ -36,6 +36,7 @@ _LINK = _fields("bits_per_second delay_seconds one_way_seconds")
 _ANY_KIND = _fields(
     "wall_seconds started_at other_load steal",
     "sitting",
+    disturbed_by=[_TEXT],
     provenance=_BUILD,
     machine=_MACHINE,
     cores=_fields("repeats", flags="apart sharing", round_trip_seconds={"*": [_NUMBER]}),

@@ -22,6 +22,7 @@ from prl.errors import Error
 from prl.output_file import replace_file
 from prl.records import load_record
 from prl.study.running.field_types import wrong_field
+from prl.study.running.unsound import lost_a_worker, withheld_for
 
 _HASH_LENGTH = 10
 
@@ -100,8 +101,9 @@ def is_fresh(path: Path, identity: dict[str, Any], kind: str = "train") -> bool:
     """Whether the run need not be repeated. Raises RecordError for a file that stands there and is no such record."""
     if not path.exists():
         return False
-    check_provenance(path, read_measurement(path, kind), identity)
-    return True
+    record = read_measurement(path, kind)
+    check_provenance(path, record, identity)
+    return not withheld_for(record) and not lost_a_worker(record)
 
 
 def remove_stale(path: Path, kept: Container[str] = ()) -> None:

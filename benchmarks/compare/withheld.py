@@ -1,0 +1,48 @@
+"""Leaves out the passes that other programs have disturbed. All sides of a work lose the same ones, so pairs stay."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from benchmarks.compare.entrants import Taken
+from benchmarks.compare.lines import Line, missing
+from prl.measuring.load_guard import ignores_load, withheld_text
+
+
+def _work_of(name: str) -> str:
+    """A peer steps Gymnasium's environment beside both of ours, with and without this prefix."""
+    return name.removeprefix("gym:")
+
+
+def _disturbed_passes(taken: Sequence[Taken], work: str) -> dict[int, list[str]]:
+    """The busy programs, by pass."""
+    passes = {}
+    for entrant in taken:
+        for index, sample in enumerate(entrant.samples):
+            if _work_of(entrant.work) == _work_of(work) and sample.get("disturbed_by") and not ignores_load():
+                passes[index] = sample["disturbed_by"]
+    return passes
+
+
+def undisturbed(taken: Sequence[Taken]) -> list[Taken]:
+    kept = []
+    for entrant in taken:
+        disturbed = _disturbed_passes(taken, entrant.work)
+        samples = [sample for index, sample in enumerate(entrant.samples) if index not in disturbed]
+        kept.append(replace(entrant, samples=samples))
+    return kept
+
+
+def undisturbed_lines(taken: Sequence[Taken], judge: Callable[[Sequence[Taken]], list[Line]]) -> list[Line]:
+    """The lines of the undisturbed passes. Those of a work that has none give the reason in place of their figures."""
+    pairs = list(zip(taken, undisturbed(taken), strict=True))
+    lost_works = {_work_of(whole.work) for whole, kept in pairs if whole.samples and not kept.samples}
+    # A judge needs samples to name a work's lines.
+    lines = judge([whole if _work_of(whole.work) in lost_works else kept for whole, kept in pairs])
+    for work in lost_works:
+        reason = withheld_text(name for names in _disturbed_passes(taken, work).values() for name in names)
+        for place, line in enumerate(lines):
+            if _work_of(line.work).startswith(work):
+                lines[place] = missing(line.work, line.peer, reason)
+    return lines

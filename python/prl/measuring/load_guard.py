@@ -1,0 +1,194 @@
+"""Keeps other programs out of timings: waits for a quiet moment, and times again what was disturbed.
+
+A timing is disturbed if other programs took a part of the cores that it needs (machine_load.py). The guard waits only
+after it has seen such load, so it costs an idle machine no time. Waits and discarded timings use up its patience, and
+quiet time restores it. So it outlasts a program that is busy now and then, and soon gives up beside one that never
+rests. Its callers then withhold the figure.
+"""
+
+from __future__ import annotations
+
+import math
+import os
+import sys
+import time
+from collections import Counter
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from typing import Generic, TypeVar
+
+from prl.machine_load import LoadWatch, Usage
+
+IGNORING_VARIABLE = "PRL_IGNORE_LOAD"
+MOST_REPEATS = 3
+# Synchronous workers all wait for the one that shares its core, so the limit does not grow with their number.
+_MOST_LOST_CORES = 0.1
+# A host takes a little from every virtual machine, and more from modes whose threads often sleep and wake.
+_MOST_STEAL = 0.2
+_LEAST_LOST_SECONDS = 0.025  # an idle system's services take less at a time
+_LOOK_SECONDS = 0.25
+_FIRST_PATIENCE_SECONDS = 20.0
+_MOST_PATIENCE_SECONDS = 60.0
+_PATIENCE_OF_A_QUIET_SECOND = 2.0
+_WAITING_SHARE = 1 / 3  # of the time that is left, for a single wait
+_REPEAT_MARGIN = 1.25  # a repeat may be slower than the timing that it replaces
+_MOST_NAMES = 3
+_HOST = "the virtual machine's host"
+_UNSEEN = "processes that prl cannot see"
+
+Result = TypeVar("Result")
+SecondsLeft = Callable[[], float]
+
+
+def ignores_load() -> bool:
+    """Whether the user wants every figure at once, however busy the machine is."""
+    return os.environ.get(IGNORING_VARIABLE, "") not in ("", "0")
+
+
+def busiest(programs: Iterable[str]) -> str:
+    """The names that come most often."""
+    return ", ".join(name for name, _ in Counter(programs).most_common(_MOST_NAMES))
+
+
+def withheld_text(programs: Iterable[str]) -> str:
+    """Why a figure is missing."""
+    return f"the timing is withheld, because other programs were busy: {busiest(programs)}"
+
+
+@dataclass(frozen=True)
+class Timing(Generic[Result]):
+    """A result, and what other programs did while it was timed."""
+
+    result: Result
+    usage: Usage
+    lost_seconds: float  # 0 unless it was disturbed
+    disturbed_by: tuple[str, ...]
+
+    @property
+    def is_withheld(self) -> bool:
+        return bool(self.disturbed_by) and not ignores_load()
+
+
+def _seconds_lost_to_programs(usage: Usage, cores: int) -> float:
+    lost_cores = usage.lost_cores(cores)
+    seconds = min(1.0, lost_cores) * usage.seconds
+    return seconds if lost_cores > _MOST_LOST_CORES and seconds > _LEAST_LOST_SECONDS else 0.0
+
+
+def _judged(result: Result, usage: Usage, cores: int) -> Timing[Result]:
+    if seconds := _seconds_lost_to_programs(usage, usage.needed_cores(cores)):
+        return Timing(result, usage, seconds, usage.programs[:_MOST_NAMES] or (_UNSEEN,))
+    stolen_seconds = usage.steal * usage.seconds
+    if usage.steal > _MOST_STEAL and stolen_seconds > _LEAST_LOST_SECONDS:
+        return Timing(result, usage, stolen_seconds, (_HOST,))
+    return Timing(result, usage, 0.0, ())
+
+
+def _unlimited() -> float:
+    return math.inf
+
+
+class LoadGuard:
+    """`cores` is always the number of threads that the timed program keeps busy, as far as its options tell."""
+
+    def __init__(self) -> None:
+        self._latest: Usage | None = None
+        # By cores, so that rows which need the whole machine cannot use up the patience of the others.
+        self._patience: dict[int, float] = {}
+        self._has_announced = False
+
+    def _patience_of(self, cores: int) -> float:
+        return self._patience.setdefault(min(cores, len(os.sched_getaffinity(0))), _FIRST_PATIENCE_SECONDS)
+
+    def _spend(self, cores: int, seconds: float) -> None:
+        self._patience[min(cores, len(os.sched_getaffinity(0)))] = max(0.0, self._patience_of(cores) - seconds)
+
+    def _earn(self, usage: Usage) -> None:
+        for cores, seconds in self._patience.items():
+            if not _seconds_lost_to_programs(usage, cores):
+                earned = _PATIENCE_OF_A_QUIET_SECOND * usage.seconds
+                self._patience[cores] = min(_MOST_PATIENCE_SECONDS, seconds + earned)
+
+    def _announce(self, usage: Usage) -> None:
+        """A single look is not worth a line."""
+        if not self._has_announced:
+            self._has_announced = True
+            programs = busiest(usage.programs) or _UNSEEN
+            print(f"prl: waiting whenever other programs are busy: {programs}", file=sys.stderr, flush=True)
+
+    def is_quiet(self, cores: int) -> bool:
+        """Whether other programs left so many cores free at the latest reading."""
+        return not self._latest or not _seconds_lost_to_programs(self._latest, cores)
+
+    def wait(self, cores: int, seconds_left: SecondsLeft = _unlimited) -> bool:
+        """Waits until other programs leave so many cores free. Returns False if it gives up."""
+        has_looked = False
+        allowed_seconds = _WAITING_SHARE * seconds_left()
+        while self._latest and not self.is_quiet(cores):
+            if ignores_load() or self._patience_of(cores) <= 0:
+                return False
+            if allowed_seconds < _LOOK_SECONDS:
+                # Further waits would use up the budget, and leave no time for the runs whose digests are checked.
+                if has_looked:
+                    self._spend(cores, math.inf)
+                return False
+            if has_looked:
+                self._announce(self._latest)
+            watch = LoadWatch()
+            time.sleep(_LOOK_SECONDS)
+            self._latest = watch.usage()
+            self._spend(cores, self._latest.seconds)
+            allowed_seconds -= self._latest.seconds
+            has_looked = True
+        return True
+
+    def may_repeat(self, cores: int, seconds: float, seconds_left: SecondsLeft = _unlimited) -> bool:
+        """Waits for a quiet moment, and says whether a disturbed timing of so many seconds is to be taken again."""
+
+        def spare_seconds() -> float:
+            return seconds_left() - _REPEAT_MARGIN * seconds
+
+        if not self.wait(cores, spare_seconds) or self._patience_of(cores) <= 0 or spare_seconds() <= 0:
+            return False
+        self._spend(cores, seconds)
+        return True
+
+    def once(
+        self,
+        take: Callable[[], Result],
+        cores: int,
+        seconds_left: SecondsLeft = _unlimited,
+        awaits_children: bool = True,
+    ) -> Timing[Result]:
+        """Calls `take` at a quiet moment if one comes. For `awaits_children`, see LoadWatch.usage()."""
+        self._patience_of(cores)
+        self.wait(cores, seconds_left)
+        watch = LoadWatch()
+        result = take()
+        self._latest = watch.usage(awaits_children)
+        timing = _judged(result, self._latest, cores)
+        if not timing.disturbed_by:
+            self._earn(self._latest)
+        return timing
+
+    def until_quiet(
+        self,
+        take: Callable[[], Result],
+        cores: int,
+        seconds_left: SecondsLeft = _unlimited,
+        awaits_children: bool = True,
+        has_figure: Callable[[Result], bool] = lambda _: True,
+    ) -> Timing[Result]:
+        """Calls `take` until nothing has disturbed it, or until the patience or the time ends."""
+        timing = self.once(take, cores, seconds_left, awaits_children)
+        for _ in range(MOST_REPEATS):
+            if not (timing.is_withheld and has_figure(timing.result)):
+                break
+            if not self.may_repeat(cores, timing.usage.seconds, seconds_left):
+                break
+            timing = self.once(take, cores, seconds_left, awaits_children)
+        return timing
+
+
+# All timings of a command share one machine, and so one guard. Tests replace it: write `load_guard.GUARD`.
+GUARD = LoadGuard()

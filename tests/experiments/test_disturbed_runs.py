@@ -1,0 +1,180 @@
+"""Studies beside other programs, and runs that lose a worker."""
+
+import json
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from program import PRL
+from scripted_load import ScriptedLoad, never_rests
+from small_task import FinishedChild, small_task, status_of, task_of
+
+from prl.measuring.turn_taking import TurnTaking
+from prl.report.records import load_records
+from prl.study import reproduce
+from prl.study.planning.study import load_study
+from prl.study.running import execution
+from prl.study.running.unsound import lost_a_worker, withheld_for
+
+STUDY = """
+options = { algorithm = "a2c", env = "CartPole-v1", steps = 800 }
+[groups.speed]
+replicates = 2
+[groups.speed.cells]
+serial = {}
+two = { collect = "threads", workers = 2 }
+"""
+STOPWATCH = """
+options = { env = "Pendulum-v1", preset = "tuned", envs = 4, steps-per-round = 64, steps = 640, evaluate-every = 1 }
+[groups.whole]
+shows = ["stopwatch"]
+target_return = 0
+options.seed = 1
+turn_rounds = 2
+replicates = 1
+cells = { serial = {}, threads = { collect = "threads", workers = 2 } }
+"""
+
+
+@pytest.fixture
+def call(tmp_path, monkeypatch):
+    """Gives the workers of each run that it has started, and the report's records."""
+    task = small_task(tmp_path, [])
+
+    def execute(profile="default", text=STUDY, change=lambda record: None):
+        started = []
+
+        class Child(FinishedChild):
+            def __init__(self, command, timeout):
+                super().__init__(command, timeout)
+                path = Path(command[command.index("--record") + 1])
+                record = json.loads(path.read_text())
+                started.append(2 if "threads" in command else 1)
+                record["configuration"]["workers"] = started[-1]
+                change(record)
+                path.write_text(json.dumps(record))
+
+        monkeypatch.setattr(execution, "Child", Child)
+        study = load_study(Path("mine.toml"), source=text)
+        reproduce.run_task(replace(task, studies=(study,), profile=replace(task.profile, name=profile)))
+        return started, load_records(task.records)
+
+    return execute
+
+
+def test_a_disturbed_run_is_timed_again_at_once(call, monkeypatch):
+    ScriptedLoad(monkeypatch, lambda now: float(1 < now < 3))
+    started, records = call()
+    assert started == [1, 2, 2, 2, 1] and not records.withheld
+    assert call()[0] == []
+
+
+def test_only_the_rows_that_lack_cores_are_withheld_and_the_next_call_times_them(call, monkeypatch):
+    load = ScriptedLoad(monkeypatch, never_rests)
+    _, records = call()
+    assert list(records.runs) == ["mine.speed-serial"] and "browser" in records.missing["mine.speed-two"]
+    load.others = lambda _: 0.0
+    started, records = call()
+    assert started.count(2) == 2 and len(records.runs["mine.speed-two"]) == 2
+
+
+def test_a_spell_that_outlasts_the_patience_is_made_up_for_with_the_whole_pair(call, monkeypatch):
+    ScriptedLoad(monkeypatch, lambda now: float(now < 22))
+    _, records = call()
+    assert not records.withheld
+    serial, two = (records.runs[f"mine.speed-{cell}"] for cell in ("serial", "two"))
+    assert serial[1]["sitting"] == two[1]["sitting"] != two[2]["sitting"]
+
+
+@pytest.mark.parametrize(
+    ("profile", "text"), [("smoke", STUDY), ("default", STUDY.replace("rep", "timed = false\nrep"))]
+)
+def test_smoke_runs_and_untimed_groups_never_wait(call, monkeypatch, profile, text):
+    load = ScriptedLoad(monkeypatch, lambda _: 2.0)
+    started, records = call(profile, text)
+    assert (len(started), load.waited) == (4, 0)
+    assert len(records.withheld) == (4 if profile == "smoke" else 0)
+
+
+@pytest.mark.parametrize(
+    ("fields", "is_withheld"),
+    [
+        ({"other_load": 0.16}, True),
+        ({"other_load": 0.02}, False),
+        ({"other_load": 0.16, "wall_seconds": 0.4}, False),
+        ({"other_load": 0.5, "configuration": {"workers": 1}}, False),
+        ({"other_load": 0.16, "machine": {"usable_cores": 16}}, False),
+        ({"other_load": 0.16, "disturbed_by": []}, False),
+    ],
+)
+def test_an_earlier_record_keeps_its_figures_unless_it_lacked_cores(monkeypatch, fields, is_withheld):
+    monkeypatch.delenv("PRL_IGNORE_LOAD")
+    record = {"machine": {"usable_cores": 2}, "configuration": {"workers": 2}} | fields
+    assert bool(withheld_for(record)) == is_withheld
+
+
+def stopwatch_options(folder):
+    (folder / "mine.toml").write_text(STOPWATCH)
+    return ["--study", folder / "mine.toml", "--prl", PRL, "--output", folder / "out"]
+
+
+def test_only_the_disturbed_turn_of_a_whole_training_is_replaced(tmp_path, monkeypatch):
+    # The spans are two start-ups, and then the turns of threads, serial, serial, threads.
+    ScriptedLoad(monkeypatch, lambda now: float(5 < now < 6))
+    passes = []
+    real_run = TurnTaking.run
+
+    def run(taking, launches):
+        real_run(taking, launches)
+        record = json.loads(Path(launches[0].command[-1]).read_text())
+        passes.append((len(launches), [seconds for _, seconds in launches[0].program.spans], record))
+
+    monkeypatch.setattr(TurnTaking, "run", run)
+    assert not reproduce.run_task(task_of(*stopwatch_options(tmp_path)))
+    (rows, spans, first), (rows_again, spans_again, again) = passes
+    record = load_records(tmp_path / "out/records").runs["mine.whole-threads"][1]
+    assert (rows, rows_again, record["disturbed_by"]) == (2, 1, [])
+    assert [seconds for _, seconds in record["turns"]["spans"]] == [*spans[:2], spans_again[2], *spans[3:]]
+    rounds = first["seconds"]["rounds"]
+    rounds[2:4] = again["seconds"]["rounds"][2:4]
+    assert record["seconds"]["rounds"] == rounds
+    assert record["steps_per_second"] == pytest.approx(640 / sum(entry["total"] for entry in rounds))
+    assert record["seconds"]["learn"] == pytest.approx(sum(entry["learn"] for entry in rounds))
+
+
+def test_a_withheld_row_has_no_figure_in_any_file(tmp_path, monkeypatch, capsys, no_drawing):
+    ScriptedLoad(monkeypatch, never_rests)
+    assert status_of(*stopwatch_options(tmp_path)) == 0
+    assert "browser" in capsys.readouterr().out and "browser" in (tmp_path / "out/report.md").read_text()
+    (estimates,) = (tmp_path / "out").rglob("estimates.json")
+    assert "whole-serial" in estimates.read_text() and "whole-threads" not in estimates.read_text()
+
+
+@pytest.mark.parametrize("text", [STUDY, STUDY.replace("rep", "timed = false\nrep")])
+@pytest.mark.parametrize("deaths", [1, 100])
+def test_a_run_that_loses_a_worker_is_repeated_and_fails_the_second_time(call, text, deaths):
+    ended = iter([1] * deaths)
+
+    def kill_a_worker(record):
+        if record["configuration"]["workers"] == 2:
+            record["faults"] = {"ended": next(ended, 0)}
+
+    started, records = call(text=text, change=kill_a_worker)
+    if deaths == 1:
+        assert started.count(2) == 3
+        assert [run["faults"]["ended"] for run in records.runs["mine.speed-two"].values()] == [0, 0]
+    else:
+        assert "mine.speed-two" not in records.runs and records.plan["failures"]
+
+
+def test_a_stored_run_that_lost_a_worker_is_not_up_to_date(call, tmp_path):
+    call()
+    path = next(tmp_path.glob("records/*two.1-*"))
+    path.write_text(json.dumps(json.loads(path.read_text()) | {"faults": {"ended": 1}}))
+    assert call()[0].count(2) == 1
+
+
+@pytest.mark.parametrize(("order", "should_repeat"), [("round-robin", True), ("arrival", False)])
+def test_a_lost_worker_spoils_only_a_run_with_one_result(order, should_repeat):
+    record = {"configuration": {"schedule": "free-running", "order": order}, "faults": {"ended": 1}}
+    assert lost_a_worker(record) == should_repeat
