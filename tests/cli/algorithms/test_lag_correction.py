@@ -54,7 +54,7 @@ def test_a_module_is_corrected(tmp_path):
 @pytest.mark.parametrize("place", [THREADS, PROCESSES, MPI])
 def test_an_asynchronous_learner_clips_around_its_present_policy(tmp_path, place):
     # With one update for each batch, every ratio to the present policy is 1, however stale the batch is.
-    words = f"train {TRUNCATED} {place} {FREE} {DECOUPLED} --rounds 6 --epochs 1 --minibatch 210 --record r.json"
+    words = f"train {TRUNCATED} {place} {FREE} {DECOUPLED} --rounds 6 --epochs 1 --minibatch 420 --record r.json"
     outcome = run(words.split(), tmp_path)
     assert outcome.status == 0, outcome.errors
     record = read_json(tmp_path / "r.json")

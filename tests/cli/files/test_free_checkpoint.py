@@ -97,8 +97,9 @@ def test_free_running_workers_count_on(tmp_path: Path, free: str) -> None:
     name = "shared rounds" if "hogwild" in free else "rounds finished"
     # A round is a segment of each worker; what free workers have done ahead of worker 0's count counts with it.
     ahead = 2 * 8 if "hogwild" in free else 0
-    assert 0 <= first.count(name) - 12 * 2 <= ahead
-    assert 0 <= then.count(name) - 20 * 2 <= ahead
+    batches_per_round = 1 if "vtrace" in free else 2
+    assert 0 <= first.count(name) - 12 * batches_per_round <= ahead
+    assert 0 <= then.count(name) - 20 * batches_per_round <= ahead
 
 
 @pytest.mark.parametrize("free", ["--algorithm vtrace", "--algorithm a2c --agreement hogwild"])

@@ -132,7 +132,8 @@ def test_bytes_of_actors_that_run_freely(tmp_path: Path, collect: str, workers: 
     weight_bytes, messages = counted(record, "weights")
     assert weight_bytes == messages * 4 * record["counts"]["parameters"]
     assert 1 <= messages <= segments
-    assert sum(one["segments"] for one in record["staleness"]) == record["counts"]["updates"] == segments
+    assert sum(one["segments"] for one in record["staleness"]) == segments
+    assert record["counts"]["updates"] == rounds
 
 
 @pytest.mark.parametrize(("collect", "workers"), [("threads", 1), ("threads", 3), ("processes", 3), ("mpi", 2)])

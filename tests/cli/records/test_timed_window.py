@@ -58,7 +58,7 @@ def test_asynchronous_workers_collect_nothing_outside_the_window(tmp_path, mode,
 def test_evaluations_do_not_charge_all_workers_for_a_straggler(tmp_path, mode):
     """Each evaluation waits for most of a slow rollout, so a window that held those waits would outlast them all."""
     options = "--algorithm a2c --schedule async --rounds 2 --evaluate-every 1 --evaluation-episodes 1"
-    record = train(tmp_path, SLEEPING, options, f"--slow-worker 1:30 --final-episodes 0 --collect {mode}")
+    record = train(tmp_path, SLEEPING, options, f"--slow-worker 1:30 --min-share 0 --final-episodes 0 --collect {mode}")
     assert window_of(record) < record["seconds"]["workers"][1]["collect"]
 
 

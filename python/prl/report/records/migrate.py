@@ -139,7 +139,7 @@ def _add_studies(plan: Plan, folder: Path) -> None:
 
 
 def _allow_sizes_of_actors(plan: Plan) -> None:
-    """Asynchronous actors needed their own sizes for their baseline's batch, which today's study files do not declare."""
+    """Asynchronous actors needed larger sizes for their baseline's batch, and today's study files declare none."""
     for cell in plan["cells"].values():
         is_asynchronous = cell["options"].get("schedule") in ("async", "free-running")
         is_built_in = plan["studies"].get(cell["study"], {}).get("built_in")
@@ -253,7 +253,7 @@ def study_data(source: str) -> dict[str, Any]:
 
 
 def batches_per_round(configuration: dict[str, Any]) -> int:
-    """A central on-policy learner's batches in a round. Before records had `min_share`, each actor's rollout was one."""
+    """A central on-policy learner's batches in a round. In a record without `min_share`, each rollout was one."""
     if configuration["schedule"] == "free-running" and "min_share" not in configuration:
         return int(configuration["workers"])
     return 1
