@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import json
 import os
 import re
@@ -10,15 +11,17 @@ import signal
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import cache
 from pathlib import Path
 from types import FrameType
 from typing import IO, Any
 
 from prl.mpi_launcher import HYDRA_HOSTFILE_VARIABLE, HYDRA_PROXY, ONE_HOST_SETTINGS, OpenMpi, last_message, preload_name
+from prl.process_tree import living, processes_by_session
+from prl.watchdog import GRACE_SECONDS, Watchdog, send
 
-_INTERRUPT_GRACE_SECONDS = 1.5
 _TICK_SECONDS = 0.1
 OUTPUT = "{output}"  # in a command: the file that it writes
 # By these a program would take itself for the task that srun started, though it is only that task's child.
@@ -44,35 +47,19 @@ def one_host_environment(command: Sequence[str] = ()) -> dict[str, str]:
     return inherited | ONE_HOST_SETTINGS
 
 
-def _living(processes: Iterable[int]) -> dict[int, tuple[str, int]]:
-    """The name and the parent of each process that has not ended."""
-    found = {}
-    for process in processes:
-        with suppress(OSError):
-            head, _, tail = Path(f"/proc/{process}/stat").read_text(encoding="utf-8", errors="replace").rpartition(")")
-            state, parent, _ = tail.split(maxsplit=2)
-            if state != "Z":
-                found[process] = head.partition("(")[2], int(parent)
-    return found
-
-
 def processes_of_session(session: int) -> list[int]:
     """Process ids of a session, and of the sessions that MPICH's launcher in it has given to its ranks.
 
     The proxy between those two is left out. It must never be stopped, since it ends the ranks when the launcher dies.
     """
-    sessions: dict[int, list[int]] = {}
-    for process in map(int, filter(str.isdigit, os.listdir("/proc"))):
-        # Asking is far quicker than reading, and a warm program is stopped after every turn.
-        with suppress(OSError):
-            sessions.setdefault(os.getsid(process), []).append(process)
-    members = _living(sessions.get(session, []))
+    sessions = processes_by_session()
+    members = living(sessions.get(session, []))
     if any(name.startswith("mpi") for name, _ in members.values()):
-        leaders = _living(sessions)
+        leaders = living(sessions)
         proxies = {leader for leader, (name, parent) in leaders.items() if name == HYDRA_PROXY and parent in members}
         for leader, (_, parent) in leaders.items():
             if parent in proxies:
-                members |= _living(sessions[leader])
+                members |= living(sessions[leader])
     return list(members)
 
 
@@ -93,11 +80,19 @@ def _stop(_number: int, _frame: FrameType | None) -> None:
     raise KeyboardInterrupt
 
 
+@cache
+def shared_watchdog() -> Watchdog:
+    """The watchdog of all programs that this process starts."""
+    watchdog = Watchdog()
+    atexit.register(watchdog.close)
+    return watchdog
+
+
 class Child:
     """One running program. Its standard error is kept; its standard output is dropped.
 
     Without `interrupt` it is killed at once, so that none of its own handlers run. In a batch job its MPI ranks
-    stay on this host, unless the command undoes ONE_HOST_SETTINGS.
+    stay on this host, unless the command undoes ONE_HOST_SETTINGS. It ends when this process is killed.
     """
 
     def __init__(self, command: Sequence[str], timeout_seconds: float, interrupt: bool = True):
@@ -107,7 +102,7 @@ class Child:
         self._timeout_seconds = timeout_seconds
         self._process = subprocess.Popen(
             list(command),
-            env=one_host_environment(command),
+            env=one_host_environment(command) | shared_watchdog().mark(interrupt),
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=self._errors,
@@ -147,7 +142,7 @@ class Child:
 
     def signal_all(self, number: signal.Signals) -> None:
         """To it and all that it has started."""
-        self._signal(processes_of_session(self._process.pid), number)
+        send(processes_of_session(self._process.pid), number)
 
     def wait(self, seconds: float) -> None:
         """Until it has ended, so long at most."""
@@ -175,18 +170,12 @@ class Child:
         """Interrupts the program, then kills what is left of its session."""
         session = self._process.pid
         if self._interrupt and self._process.poll() is None:
-            self._signal([session], signal.SIGINT)
+            send([session], signal.SIGINT)
             self.signal_all(signal.SIGCONT)  # it may have been stopped between its turns
             with suppress(subprocess.TimeoutExpired):
-                self._process.wait(_INTERRUPT_GRACE_SECONDS)
+                self._process.wait(GRACE_SECONDS)
         self.signal_all(signal.SIGKILL)
         self._process.wait()
-
-    @staticmethod
-    def _signal(processes: list[int], number: signal.Signals) -> None:
-        for process in processes:
-            with suppress(ProcessLookupError):
-                os.kill(process, number)
 
     def errors(self) -> str:
         self._errors.seek(0)

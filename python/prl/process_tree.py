@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
 
@@ -13,6 +13,27 @@ def _of_threads(process: int, file: str) -> Iterator[bytes]:
         for thread in os.listdir(f"/proc/{process}/task"):
             with suppress(OSError):
                 yield Path(f"/proc/{process}/task/{thread}/{file}").read_bytes()
+
+
+def living(processes: Iterable[int]) -> dict[int, tuple[str, int]]:
+    """The name and the parent of each process that has not ended."""
+    found = {}
+    for process in processes:
+        with suppress(OSError):
+            head, _, tail = Path(f"/proc/{process}/stat").read_text(encoding="utf-8", errors="replace").rpartition(")")
+            state, parent, _ = tail.split(maxsplit=2)
+            if state != "Z":
+                found[process] = head.partition("(")[2], int(parent)
+    return found
+
+
+def processes_by_session() -> dict[int, list[int]]:
+    sessions: dict[int, list[int]] = {}
+    for process in map(int, filter(str.isdigit, os.listdir("/proc"))):
+        # Asking is far quicker than reading, and a warm program is stopped after every turn.
+        with suppress(OSError):
+            sessions.setdefault(os.getsid(process), []).append(process)
+    return sessions
 
 
 def descendants(process: int) -> list[int]:

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Mapping
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -18,6 +19,7 @@ from prl.errors import Error
 from prl.executable import checked_program, variables
 from prl.records import Record, load_record, read_json
 from prl.sb3_keywords import ALGORITHMS, KEYWORDS, translated
+from prl.watchdog import Watchdog
 
 _MOST_COPIED_MEGABYTES = 8
 
@@ -138,14 +140,17 @@ def _run(command: list[str], options: dict[str, Any], folder: str, output: Any =
     words += _network_options(options, folder, environment)
     words += [f"--{name.replace('_', '-')}={text}" for name, value in options.items() for text in _texts(value)]
     said = []
-    with subprocess.Popen(
-        [checked_program(), *command, *words],
-        env=environment,
-        stdout=output,
-        stderr=subprocess.PIPE,
-        text=True,
-        errors="replace",
-    ) as process:
+    with (
+        closing(Watchdog()) as watchdog,
+        subprocess.Popen(
+            [checked_program(), *command, *words],
+            env=environment | watchdog.mark(),
+            stdout=output,
+            stderr=subprocess.PIPE,
+            text=True,
+            errors="replace",
+        ) as process,
+    ):
         assert process.stderr is not None
         try:
             for line in process.stderr:

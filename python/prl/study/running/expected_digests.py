@@ -7,6 +7,7 @@ keep the serial result. Every other synchronisation method has entries of its ow
 
 from __future__ import annotations
 
+import os
 import platform
 import subprocess
 import sys
@@ -17,6 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from prl.executable import interpreter
+from prl.launcher import shared_watchdog
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build
 from prl.study.machine.interpreter import describe_interpreter
@@ -182,7 +184,8 @@ def record_of_run(program: Path, options: str) -> dict[str, Any]:
     with tempfile.TemporaryDirectory() as folder:
         record = Path(folder, "record.json")
         command = [str(program), "train", *options.split(), "--progress", "none", "--record", str(record)]
-        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        environment = os.environ | shared_watchdog().mark()
+        done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
         if done.returncode != 0:
             raise ValueError(f"prl train {options} failed: {done.stderr.strip()}")
         return read_run_record(record)
