@@ -168,6 +168,29 @@ def test_the_base_is_where_a_branch_left_main(repository: Path) -> None:
         named_base("nothing", repository)
 
 
+@pytest.mark.parametrize(
+    ("behind", "on_main", "expected"),
+    [
+        ({"origin/main": 3, "main": 2}, False, 2),
+        ({"origin/main": 2, "main": 3}, False, 2),
+        ({"origin/main": 3, "main": 3, "upstream/main": 2}, False, 2),
+        ({"origin/main": 3, "main": 3, "project/main": 2}, False, 2),
+        ({"origin/main": 2, "main": 3, "contributor/main": 0}, False, 2),
+        ({"origin/main": 3, "main": 0}, False, 1),
+        ({"origin/main": 3, "upstream/main": 2}, True, 2),
+        ({"origin/main": 3, "upstream/main": 0}, True, 1),
+    ],
+)
+def test_an_old_copy_of_main_is_not_the_base(repository: Path, behind: dict, on_main: bool, expected: int) -> None:
+    if not on_main:
+        git(repository, "switch", "--quiet", "--create", "branch")
+    for number in "34":
+        git(repository, "commit", "--quiet", "--allow-empty", "--message", number)
+    for name, commits in behind.items():
+        git(repository, "update-ref", f"refs/{'remotes' if '/' in name else 'heads'}/{name}", f"HEAD~{commits}")
+    assert default_base(repository).commit == git(repository, "rev-parse", f"HEAD~{expected}")
+
+
 @pytest.mark.parametrize("command", [("commit", "--all", "--message", "3"), ("checkout", "-b", "other")])
 def test_as_a_hook_the_check_leaves_the_users_commit_and_branch_alone(repository: Path, tmp_path: Path, command: tuple) -> None:
     linked, base = tmp_path / "linked", tmp_path / "base"
