@@ -15,6 +15,7 @@ from prl.report.estimates.measured import Measured
 from prl.report.estimates.native import native_speedups
 from prl.report.records import RecordSet
 from prl.report.tables import Code, Row, Table
+from prl.shell_text import pasteable
 from prl.study.running.digest_check import Mismatch
 
 NOTABLE_STEAL = 0.05
@@ -39,7 +40,7 @@ def failures(records: RecordSet) -> list[Failure]:
 
 
 def commands(runs: Iterable[Failure | Mismatch]) -> str:
-    return "\n".join(with_usual_spelling(run.command) for run in runs)
+    return "\n".join(pasteable(with_usual_spelling(run.command)) for run in runs)
 
 
 def cores_and_cpu(records: RecordSet) -> str:

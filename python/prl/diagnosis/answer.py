@@ -13,6 +13,7 @@ from prl.diagnosis.evidence import PHASE_NAMES, counted, evidence, group_name, h
 from prl.diagnosis.phases import loop_shares
 from prl.records import Record
 from prl.sb3_keywords import ALGORITHMS
+from prl.shell_text import pasteable
 
 _LARGEST_BOUND = 10  # beyond it, a small error in a share is a large one in the bound
 _IDLE_CORES = 0.02
@@ -28,7 +29,7 @@ _IN_ONE_PROCESS = (
 
 
 def heading(found: Record) -> str:
-    run, script = found["run"], shlex.join(found["script"])
+    run, script = found["run"], pasteable(shlex.join(found["script"]))
     if not run["steps"]:
         return f"{script}: no steps were recognised"
     title = f"{script}: {rate_text(run['steps'] / run['seconds'])} steps/s"
@@ -167,7 +168,7 @@ def _change(row: Record) -> list[str]:
         if edit["new"]:
             changed = [f"- {line}" for line in edit["old"].splitlines()]
             lines += map(Code, [*changed, *(f"+ {line}" for line in (edit["import"], edit["new"]) if line)])
-    return [*lines, "Start it with these variables:", Code(row["command"])] if row["command"] else lines
+    return [*lines, "Start it with these variables:", Code(pasteable(row["command"]))] if row["command"] else lines
 
 
 def _gain(row: Record) -> str:
@@ -241,7 +242,8 @@ def _zoo_advice(found: Record) -> list[str]:
     folder = package if (package / "hyperparams").is_dir() else package.parent
     file = given.get("--conf-file") or given.get("-conf") or short(f"{folder}/hyperparams/{algorithm}.yml")
     words = ["prl", "advise", "--algorithm", algorithm, "--env", f"gym:{given.get('--env', 'CartPole-v1')}"]
-    return ["This times prl's parallel modes with the zoo's file:", Code(shlex.join([*words, "--zoo", file]))]
+    command = pasteable(shlex.join([*words, "--zoo", file]))
+    return ["This times prl's parallel modes with the zoo's file:", Code(command)]
 
 
 def _race_refutes(found: Record, cause: str) -> bool:

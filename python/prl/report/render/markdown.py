@@ -47,7 +47,8 @@ def code_span(text: object) -> str:
 
 
 def code_block(text: str, language: str) -> str:
-    lines = "\n".join(one_line(line.expandtabs()) for line in text.splitlines())
+    # A tab may be part of a command in a study file.
+    lines = "\n".join("\t".join(map(one_line, line.split("\t"))) for line in text.splitlines())
     fence = "```" + _longest_backticks(lines)
     return f"{fence}{language}\n{lines}\n{fence}"
 

@@ -103,6 +103,8 @@ def terminal_text(markdown: str, width: int = WIDTH) -> str:
         # A table stays with its title, and a command with the sentence that introduces it.
         follows_title = node.type == "table" and _is_title(previous)
         follows_sentence = node.type == "fence" and previous.type == "paragraph"
+        if node.type != "fence":
+            text = text.replace(_GLUE, " ")
         written += ("\n" if follows_title or follows_sentence else "\n\n") + text
         previous = node
-    return written.strip("\n").replace(_GLUE, " ")
+    return written.strip("\n")

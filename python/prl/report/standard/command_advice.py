@@ -12,6 +12,7 @@ from prl.records import return_key
 from prl.report.standard.groups import Cell, Group
 from prl.report.standard.mode_advice import command_for
 from prl.report.standard.races import Race, doubt_of_steps, races_of
+from prl.shell_text import pasteable
 from prl.study.run_traits import typical_steps
 
 _CLEAR_REVERSAL = 1.05
@@ -55,7 +56,9 @@ class CommandAdvice:
 
     @property
     def command(self) -> str:
-        return command_for(self.race.group, self.chosen) if self.race and self.chosen else ""
+        if not self.race or not self.chosen:
+            return ""
+        return pasteable(command_for(self.race.group, self.chosen), expands_home=self.chosen.is_command)
 
 
 def _held_seconds(cell: Cell) -> float:

@@ -9,6 +9,7 @@ from prl.modes import with_usual_spelling
 from prl.records import Record
 from prl.report.records import RecordSet
 from prl.report.render.terminal import WIDTH
+from prl.shell_text import pasteable
 from prl.study.problem.study_text import Options, options_of, words_of
 
 _INDENT = "    "
@@ -30,9 +31,9 @@ def wrapped(command: str) -> str:
     parts: list[str] = []
     for word in shlex.split(with_usual_spelling(command)):
         if word.startswith("--") or not parts:
-            parts.append(shlex.quote(word))
+            parts.append(pasteable(shlex.quote(word)))
         else:
-            parts[-1] += f" {shlex.quote(word)}"
+            parts[-1] += f" {pasteable(shlex.quote(word))}"
     lines = parts[:1]
     for part in parts[1:]:
         if len(f"  {lines[-1]} {part} \\") <= WIDTH:

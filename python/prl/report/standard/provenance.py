@@ -6,11 +6,12 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable
 
-from prl.records import Record
+from prl.records import COMMAND, Record
 from prl.report.estimates.measured import Measured
 from prl.report.records import RecordSet
 from prl.report.results import StudyResults
 from prl.report.tables import Code, Row, Table
+from prl.shell_text import pasteable
 
 
 def _planned_runs(study: StudyResults) -> list[Record]:
@@ -21,7 +22,9 @@ def _planned_runs(study: StudyResults) -> list[Record]:
 def command_of(study: StudyResults, run: Record) -> str:
     """The command of a run of the plan. A user's study may come from an installed package, which has no `build/`."""
     command = str(run["command"])
-    return command if study.is_built_in else re.sub(r"(?<!\S)build/prl(?!\S)", "prl", command)
+    if study.is_built_in or run.get("kind") == COMMAND:
+        return command
+    return re.sub(r"(?<!\S)build/prl(?!\S)", "prl", command)
 
 
 def commands_table(study: StudyResults) -> Table:
@@ -29,7 +32,8 @@ def commands_table(study: StudyResults) -> Table:
     for run in _planned_runs(study):
         if record := study.records.runs.get(run["cell"], {}).get(run["replicate"]):
             source = record.get("reused", {}).get("from")
-            rows.append(Row([run["cell"], str(run["replicate"]), run["record"], command_of(study, run), source]))
+            command = pasteable(command_of(study, run), expands_home=run.get("kind") == COMMAND)
+            rows.append(Row([run["cell"], str(run["replicate"]), run["record"], command, source]))
     columns = ("configuration", "replicate", "record", "command", "taken over from")
     table = Table("commands", columns, rows, "Runs", folder=study.name)
     return table if any(table.column(columns[-1])) else table.without(columns[-1])

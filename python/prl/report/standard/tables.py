@@ -16,6 +16,7 @@ from prl.report.estimates.losses import has_losses
 from prl.report.standard import caveats, losses
 from prl.report.standard.groups import Cell, Group
 from prl.report.tables import Code, Row, Table
+from prl.shell_text import pasteable
 from prl.study.command.progress import unit_words
 from prl.study.quantities import LAST_EPISODES, LOSS_QUANTITIES, TRAFFIC_KINDS, evaluation_steps
 from prl.study.run_traits import typical_steps
@@ -262,8 +263,7 @@ def sources_table(group: Group) -> Table:
     rows = []
     for cell in group.commands:
         run = cell.record
-        rows.append(
-            Row([cell.title, Code(run["command"]), run["steps_from"], _returns_from(group, cell), unit_words(run)])
-        )
+        command = Code(pasteable(run["command"], expands_home=True))
+        rows.append(Row([cell.title, command, run["steps_from"], _returns_from(group, cell), unit_words(run)]))
     columns = ("configuration", "first run", "steps from", "returns from", "unit of the steps")
     return Table(f"{group.name}.sources", columns, rows, folder=group.study.name)

@@ -15,6 +15,7 @@ from prl.report.standard.commands import planned_run, wrapped
 from prl.report.standard.groups import Cell, Group, groups_of
 from prl.report.standard.provenance import command_of
 from prl.report.tables import Code, Row, Table
+from prl.shell_text import pasteable
 from prl.study.quantities import whole_run_seconds
 
 # Repeated speedups of whole runs differ by up to this share (docs/measuring.md).
@@ -138,7 +139,10 @@ class Training:
     @property
     def command(self) -> str:
         """The baseline's command, to which each row adds its options."""
-        return wrapped(command_of(self.group.study, self._planned)) if self._planned else ""
+        if not self._planned:
+            return ""
+        command = command_of(self.group.study, self._planned)
+        return pasteable(command, expands_home=True) if self.baseline.is_command else wrapped(command)
 
     def added_options(self, cell: Cell) -> str:
         """The options that a row's command has beyond the baseline's, and those that it lacks."""
@@ -146,7 +150,8 @@ class Training:
             return ""
         ours, theirs = (self.group.study.definition(side.name)["options"] for side in (cell, self.baseline))
         words = [word for name, value in ours.items() if theirs.get(name) != value for word in (f"--{name}", value)]
-        parts = [with_usual_spelling(shlex.join(words)), *(f"without --{name}" for name in theirs if name not in ours)]
+        added = pasteable(with_usual_spelling(shlex.join(words)))
+        parts = [added, *(f"without --{name}" for name in theirs if name not in ours)]
         return ", ".join(filter(None, parts))
 
     @property
