@@ -1,5 +1,6 @@
 """Advice says no more than its launches showed. The launches are made up, so the truth is known."""
 
+import html
 import itertools
 from pathlib import Path
 
@@ -8,8 +9,10 @@ from scripted_load import ScriptedLoad, never_rests, two_in_six
 from test_advice_model import workload
 
 from prl.advice import answer, findings, page
+from prl.advice.candidates import Candidate
+from prl.advice.phrases import command_lines
 from prl.advice.problem import Problem
-from prl.advice.question import Question
+from prl.advice.question import Question, named
 from prl.errors import Error
 from prl.measuring.clock import OutOfTime
 from prl.modes import with_usual_names
@@ -55,6 +58,16 @@ def test_digests_are_compared_with_the_serial_run_of_as_many_shards(advise):
     random = advise(digest=lambda words: next(launch))
     assert random["reproducibility"] == {"deterministic": False, "equals_serial": False}
     assert "identical" in answer.text(advise()) and "identical" not in answer.text(random) + answer.text(by_mode)
+
+
+@pytest.mark.parametrize("launches", [1, 1000], ids=["predicted", "measured"])
+def test_the_answer_and_the_page_say_that_a_command_with_shards_gives_other_weights(advise, launches):
+    found = advise(launches=launches)
+    mode = found["advised"] or found["this_machine"]["best"]
+    mode |= named(Question(Problem(Path("prl"), ("--env-arg", "a=b\tc")), 1.0), Candidate(learners=2))
+    command, remark = command_lines(mode)
+    assert f"{command}\n  {remark}\n" in answer.text_of("", answer.sections(found), 200)
+    assert remark in html.unescape(page.page(found)) and "\t" not in command
 
 
 @pytest.mark.parametrize("launches_before_its_last", [0, 4, 8])

@@ -7,7 +7,7 @@ import shutil
 import textwrap
 
 from prl.advice import learning_answer
-from prl.advice.phrases import Section, duration, ratio_text
+from prl.advice.phrases import Section, command_lines, duration, ratio_text
 from prl.advice.workload import steps_block
 from prl.losses import CAUSE_NAMES, LOSS_NAMES
 from prl.measuring.decisions import PRECISION
@@ -109,7 +109,9 @@ def _rival(row: Record, best: Record) -> str:
 
 
 def _caution(found: Record) -> str:
-    return _UNTESTED_MODEL if _has_module(found) else "A prediction can be far off, so time it before you rely on it."
+    if _has_module(found):
+        return f"{_UNTESTED_MODEL} A module's weights can also differ from the serial run's by rounding."
+    return "A prediction can be far off, so time it before you rely on it."
 
 
 def _advice(found: Record) -> Section:
@@ -117,10 +119,10 @@ def _advice(found: Record) -> Section:
     if best is None:
         best = found["this_machine"]["best"]
         title = f"Predicted, not measured: {best['mode']}, {best['speedup']:.2f} times serial."
-        return title, [best["command"], *_notes(found, best), _caution(found)]
+        return title, [*command_lines(best), *_notes(found, best), _caution(found)]
     others = [row for row in found["measured"] if row["mode"] not in (best["mode"], "serial")]
     others.sort(key=lambda row: not row.get("tied"))
-    lines = [best["command"]]
+    lines = command_lines(best)
     if best["mode"] == "serial":
         title = "No mode that was timed is clearly faster than serial." if others else "Only the serial mode can run."
         lines += [ahead_sentence(row["mode"]) for row in others if row.get("ahead")]
@@ -141,10 +143,10 @@ def _advice(found: Record) -> Section:
 def _shared_processes(offer: Record) -> Section:
     sentence = (
         f"With {offer['instances_per_process']} instances of your environment in each process instead of one, "
-        f"that mode was {ratio_text(offer['speed_over_advised'])} times as fast and gave bitwise identical parameters "
+        f"that mode was {ratio_text(offer['speed_over_advised'])} times as fast and its parameters did not change "
         "in the timed rounds, so use this if your instances share no state, such as a global or a class attribute:"
     )
-    return sentence, [offer["command"]]
+    return sentence, command_lines(offer)
 
 
 def _doubts(found: Record) -> list[Section]:
@@ -203,7 +205,7 @@ def _for_trainer(found: Record) -> list[Section]:
     if beside:
         ratio = beside["steps_per_second"] / best["steps_per_second"]
         speed = f"{beside['steps_per_second']:,.0f} steps/s, {ratio:.1f} times that"
-        made.append((f"prl, timed afterwards with the same batches: {speed}.", [beside["command"]]))
+        made.append((f"prl, timed afterwards with the same batches: {speed}.", command_lines(beside)))
     else:
         made.append(("prl was not timed: the budget ended, or it cannot run these batches.", []))
     if found["budget_too_small"]:
@@ -229,7 +231,10 @@ def heading(found: Record) -> str:
 
 
 def _with_usual_names(made: list[Section]) -> list[Section]:
-    return [(with_usual_names(sentence), list(map(with_usual_names, lines))) for sentence, lines in made]
+    def renamed(line: str) -> str:
+        return line if is_code(line) else with_usual_names(line)
+
+    return [(with_usual_names(sentence), list(map(renamed, lines))) for sentence, lines in made]
 
 
 def opening(found: Record) -> list[Section]:

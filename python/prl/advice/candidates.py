@@ -58,6 +58,17 @@ class Candidate:
         return self.form == SYNCHRONOUS or self.form.all_reduces
 
     @property
+    def shards(self) -> int:
+        """The parts of each minibatch, unless the user gives --shards. Their number changes the rounding."""
+        if self.form.all_reduces:
+            return self.workers
+        return 1 if self.by_network else self.learners
+
+    @property
+    def changes_learning(self) -> bool:
+        return not self.exact or bool(self.batches and self.batches.options)
+
+    @property
     def name(self) -> str:
         """The printed name of the candidate's mode."""
         return with_usual_names(self.mode.label)

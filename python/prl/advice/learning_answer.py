@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 
 from prl.advice.learning import IN_A_ROW
-from prl.advice.phrases import Section, duration, ratio_text
+from prl.advice.phrases import Section, command_lines, duration, ratio_text
 from prl.measuring.decisions import Side
 from prl.records import Record
 
@@ -49,7 +49,7 @@ def _basis_of_step_cost(row: Record) -> list[str]:
 def _starting_point(start: Record) -> list[str]:
     return [
         f"Start with more environments: {start['mode']}. This changes learning, and fresh seeds have not confirmed it.",
-        start["command"],
+        *command_lines(start),
         f"predicted to give {start['speed']:.1f} times the steps/s of your batches{_step_cost(start)}",
         *_basis_of_step_cost(start),
     ]
@@ -85,7 +85,7 @@ def changing_learning(found: Record) -> Section:
     ]
     if sooner:
         best = min(sooner, key=lambda row: row["to_target"]["median_seconds"])
-        lines += ["Soonest at the target in these seeds:", best["command"]]
+        lines += ["Soonest at the target in these seeds:", *command_lines(best)]
     elif not (own and own["held"]) and not found.get("search"):
         lines.append("To judge them, give more --steps or a larger --budget.")
     return (
@@ -116,8 +116,8 @@ def _after_fresh_seeds(search: Record) -> list[str]:
     fresh, best, start = search["confirmation"], search["best"], search.get("start")
     winner = fresh["winner"]
     if fresh["outcome"] == Side.ABOVE.value:
-        return [f"{winner['mode']}. This changes learning.", winner["command"], *_fresh_seeds(fresh)]
-    lines = ["Keep your batches:", fresh["own"]["command"]]
+        return [f"{winner['mode']}. This changes learning.", *command_lines(winner), *_fresh_seeds(fresh)]
+    lines = ["Keep your batches:", *command_lines(fresh["own"])]
     if start and best["options"] == start["options"]:
         searched = next(row for row in search["tried"] if row["options"] == start["options"])
         lines = [*_starting_point(start), f"in the search: {_to_target(searched)}"]
@@ -154,7 +154,7 @@ def soonest(found: Record) -> Section:
     figure = f"{_to_target(best)} with start-up, on the seeds that chose it"
     if own and best["options"] == own["options"]:
         return title, [f"the fastest mode with the serial run's batches, above: {figure}"]
-    lines = [f"{best['mode']}. This changes learning.", best["command"], figure]
+    lines = [f"{best['mode']}. This changes learning.", *command_lines(best), figure]
     if "learned_in" in best:
         ratio = best["speed_over_learned"]["value"]
         lines.append(f"Those seeds ran at {1 / ratio:.2f} of this mode's steps/s ({best['learned_in']}).")

@@ -3,8 +3,20 @@
 from __future__ import annotations
 
 from prl.records import Record
+from prl.shell_text import pasteable
 
 Section = tuple[str, list[str]]  # a sentence, and the lines below it
+_DIFFERENCES = {
+    "rounding": "It does not give the serial run's weights: it divides each minibatch, which changes the rounding.",
+    "learning": "It does not give the serial run's weights.",
+}
+
+
+def command_lines(mode: Record) -> list[str]:
+    """A mode's command, and a sentence if its weights are not the serial run's. Every command is printed by this."""
+    command = pasteable(mode["command"])
+    difference = mode.get("differs_from_serial")
+    return [command, _DIFFERENCES[difference]] if difference else [command]
 
 
 def duration(seconds: float) -> str:

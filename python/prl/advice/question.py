@@ -31,6 +31,13 @@ def estimate(ratio: Estimate) -> Record:
     return {"value": ratio.value, **bounds, "launches": ratio.n}
 
 
+def _differs_from_serial(question: Question, one: Candidate) -> str | None:
+    """Why the mode's weights are not those of the serial run with the user's options, or None if they are."""
+    if one.changes_learning:
+        return "learning"
+    return "rounding" if one.shards > 1 and "--shards" not in question.problem.names() else None
+
+
 def named(question: Question, one: Candidate) -> Record:
     """A mode's entry in the findings. Its `keywords` are the options in the form that prl.train takes."""
     words = one.mode.options.split()
@@ -39,5 +46,6 @@ def named(question: Question, one: Candidate) -> Record:
         "workers": one.workers,
         "options": one.mode.options,
         "keywords": {name[2:].replace("-", "_"): value for name, value in typed(words).items()},
+        "differs_from_serial": _differs_from_serial(question, one),
         "command": f"prl train {shlex.join([*question.problem.words, *words])}",
     }

@@ -2,11 +2,16 @@
 
 import json
 import shlex
+from types import SimpleNamespace
 
 import pytest
-from program import ROOT, SMALL, digest, expect_usage_error, read_json, run
+from program import PRL, ROOT, SMALL, digest, expect_usage_error, read_json, run
 from scripted_advice import advise
 
+from prl.advice.candidates import Batches, Candidate, candidates
+from prl.advice.phrases import command_lines
+from prl.advice.problem import Problem
+from prl.advice.question import Question, named
 from prl.records import held_from
 
 SLEEPER = f"py:{ROOT}/tests/support/user_envs.py:sleeper"
@@ -49,6 +54,23 @@ def test_advice_for_blocking_steps_is_many_workers_and_a_command_that_learns_the
     assert read_json(tmp_path / "r.json")["parameters_digest"] == serial
     assert found["reproducibility"] == {"deterministic": True, "equals_serial": True}
     assert "image/svg" in (tmp_path / "a.html").read_text()
+
+
+@pytest.mark.parametrize("shards", ["", "--shards 2"])
+def test_a_printed_command_gives_the_serial_weights_or_says_that_it_does_not(tmp_path, shards):
+    own = f"--env CartPole-v1 --hidden 16 --envs 4 --steps-per-round 128 --rounds 3 {shards}"
+    question = Question(Problem(PRL, tuple(own.split())), 1.0)
+    work = SimpleNamespace(environments=4, has_module=False, profile={"networks": 2})
+    modes = [one for one in candidates(work, 2, [2], bool(shards)) if one.place != "mpi"]
+    modes.append(Candidate(batches=Batches(8, 128, 0, "--envs 8")))
+    serial = digest(tmp_path, own)
+    outcomes = set()
+    for mode in modes:
+        command, *remark = command_lines(named(question, mode))
+        is_same = digest(tmp_path, command.removeprefix("prl train")) == serial
+        assert is_same == (not remark), command
+        outcomes.add(is_same)
+    assert outcomes == {True, False}
 
 
 @pytest.mark.parametrize("algorithm", ["ppo", "dqn"])
