@@ -18,7 +18,7 @@ from matplotlib.patches import Patch
 from prl.errors import Error
 from prl.output_file import check_output, write_output
 from prl.own_files import check_own
-from prl.records import Record, checked_record, read_json
+from prl.records import COMMAND, Record, checked_record, evaluated, has_unit, read_json
 from prl.row_tables import read_with_tables
 from prl.seed_bands import draw_seeds, label_of, seed_groups
 
@@ -57,6 +57,9 @@ def learning_curve(record: Record, axis: str) -> tuple[list[float], list[float],
         return [point[axis] for point in points], [point["evaluation_return"] for point in points], "evaluation"
     if "optimum" in record:  # a table on a built-in task plays no episodes unless it has a target return
         return [point[axis] for point in record["curve"]], [point["error"] for point in record["curve"]], _ERROR
+    if record.get("kind") == COMMAND:  # its curve is already averaged and thinned
+        points = evaluated(record)
+        return [point[axis] for point in points], [point["training_return"] for point in points], "training"
     points = [point for point in record["curve"] if point["training_episodes"]]
     width = len(points) // _MOST_POINTS + 1
     groups = [points[first : first + width] for first in range(0, len(points), width)]
@@ -78,6 +81,8 @@ def _draw_curves(axes: Axes, records: Mapping[Path, Record], axis: str, each_see
             raise Error(f"{path} has no returns over {axis}: give records of prl train") from None
         if not at and kind == _ERROR:
             raise Error(f"{path} has no evaluation: train longer, or give a smaller --look-every")
+        if not at and record.get("kind") == COMMAND:
+            raise Error(f"{path} has no returns, since prl found none in the command's log: see --return-tag")
         if not at:
             raise Error(f"no episode ended in {path}: train longer, or give --evaluate-every")
         curves[path] = at, returns
@@ -94,8 +99,10 @@ def _draw_curves(axes: Axes, records: Mapping[Path, Record], axis: str, each_see
         if len(paths) == 1:
             labels.append(f"{first} ({kinds[first]})")
         else:
-            labels.append(f"{label_of(records[first], list(records.values()))} ({kinds[first]}, {shown})")
-    axes.set(xlabel="environment steps" if axis == "steps" else "training seconds", ylabel=quantity)
+            label = label_of([records[path] for path in paths], list(records.values()))
+            labels.append(f"{label} ({kinds[first]}, {shown})")
+    steps = "environment steps" if all(map(has_unit, records.values())) else "steps as logged, in an unknown unit"
+    axes.set(xlabel=steps if axis == "steps" else "training seconds", ylabel=quantity)
     axes.grid(color=_ACTIVITIES["wait"])
     if len(groups) < len(records):
         axes.legend(lines, labels, frameon=False, loc="lower left", bbox_to_anchor=(0, 1), fontsize="small")
@@ -133,7 +140,7 @@ def _draw_timeline(axes: Axes, title: str, timeline: Timeline, until: float | No
 
 def main(words: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="prl plot", description=__doc__)
-    parser.add_argument("files", nargs="+", type=Path, metavar="FILE", help="written by prl train --record or --trace")
+    parser.add_argument("files", nargs="+", type=Path, metavar="FILE", help="a run's record, or a file of --trace")
     default = Path("plot.png")
     parser.add_argument("--output", type=Path, default=default, metavar="FILE", help=".png, .svg or .pdf [plot.png]")
     parser.add_argument("--x", choices=("steps", "seconds"), default="steps", help="axis of learning curves [steps]")
