@@ -26,6 +26,7 @@ from prl.study.machine.hosts import read_hostfile
 from prl.study.planning.study import load_study, stored_study
 from prl.study.problem.request import earlier_groups
 from prl.study.running import archive_file
+from prl.study.running.freshness import read_measurement
 from prl.study.running.inputs import Inputs
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -239,3 +240,8 @@ def test_a_command_ends_with_one_line(tmp_path, command):
     assert outcome.returncode == 2
     (line,) = outcome.stderr.splitlines()
     assert str(path) in line and "MiB" in line
+
+
+def test_a_pipe_in_a_results_folder_is_not_waited_for(tmp_path):
+    os.mkfifo(tmp_path / "run.json")
+    assert "pipe" in refusal(lambda path: read_measurement(path, "train"), tmp_path / "run.json")

@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from prl.errors import Error
+from prl.input_file import chunks_of
 from prl.output_file import replace_file
 from prl.records import load_record
 from prl.study.running.field_types import wrong_field
@@ -46,7 +47,8 @@ def digest_of_sources(root: Path, patterns: Iterable[str]) -> str:
         if not paths:
             raise ValueError(f"the sources pattern '{pattern}' matches no file below {root}")
         for path in paths:
-            digest.update(path.read_bytes())
+            for chunk in chunks_of(path):
+                digest.update(chunk)
     return digest.hexdigest()
 
 
@@ -54,6 +56,8 @@ def read_json(path: Path, kind: str) -> dict[str, Any]:
     """The document in `path`. Raises RecordError unless it is a whole one of this kind, with fields of the right types."""
     if not path.exists():
         raise RecordError(f"{path} is missing")
+    if not path.is_file():  # a pipe would be waited for without end
+        raise RecordError(f"{path} is a folder, a pipe or a device: expected a JSON record of kind '{kind}'")
     try:
         data = load_record(path)
     except Error as error:
