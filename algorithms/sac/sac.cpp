@@ -166,7 +166,7 @@ void SacLearner::add_state(RunState& state) {
   adam_.add_state(state);
   state.add("target parameters", targets_.span().subspan(layout_.acting_count));
   state.add_value("steps taken", steps_taken_);
-  // The round count is saved only with annealing, so that released checkpoints, which have neither, still load.
+  // Only annealing needs the round count, so other checkpoints do not have this item.
   if (setting_.anneal_learning_rate) state.add_value("rounds finished", round_);
   for (const auto& shard : shards_) shard->replay.add_state(state, shard->index);
 }

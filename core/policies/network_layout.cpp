@@ -74,7 +74,7 @@ void check_images(const NetworkSpec& spec) {
 // Appends the image's convolutions.
 void place_convolutions(const ImageShape& image, std::vector<Convolution>& convolutions, std::size_t& next) {
   // The Nature CNN leaves 59,904 features of ViZDoom's screen, and the next layer would have 30 million weights. An
-  // image that is the whole observation keeps the network that released policies have.
+  // image that is the whole observation always gets the Nature CNN itself.
   constexpr std::size_t kMostFeatures = 8192;
   int channels = image.channels();
   int height = image.height();

@@ -77,7 +77,7 @@ struct NetworkSpec {
   int table_states = 0;                              // the rows of a table, in place of the layers; 0 if none
 
   bool is_table() const { return table_states > 0; }
-  // Where critics and temperature are unset, a squashed policy gets SAC's, as released programs expect.
+  // Where critics and temperature are unset, a squashed policy gets SAC's.
   int critic_count() const { return q_critics.value_or(squashed ? 2 : 0); }
   bool has_temperature() const { return temperature.value_or(squashed); }
   bool has_value_network() const { return critic_count() == 0; }

@@ -53,7 +53,7 @@ void apply_cleanrl_options(const RulePreset& preset, RunConfiguration& configura
 
 // The intervals of prl's DQN presets are meant for copies, so a small --tau alone moves the target in every update.
 void settle_soft_target(const RulePreset& preset, RunConfiguration& configuration);
-// The warning that a resumed run keeps a value which an earlier release derived from the same command in another way.
+// The warning that a resumed run keeps its stored value, where the same command would give a new run another.
 std::string kept_setting_warning(std::string_view name, const std::string& stored);
 
 // network_options.cpp

@@ -45,8 +45,7 @@ struct EvaluateOptions {
 };
 
 constexpr int kMostWorkers = 4096;
-// Policies of 0.8.0 and before do not say which numbers their training used. Few trainings have this many instances.
-constexpr int kAssumedFreeIndex = kIndicesOfRun / 2;
+
 
 // By name and what a policy needs of it: policies of the same environment share its interpreters.
 using OpenEnvironments = std::map<std::tuple<std::string, int, bool, bool, std::string, std::string, std::string, int,
@@ -64,8 +63,7 @@ std::string trained_on(const Policy& policy) {
 int first_free_index(const std::vector<Policy>& policies) {
   int first = 0;
   for (const Policy& policy : policies) {
-    if (!is_python_environment(policy.environment)) continue;
-    first = std::max(first, policy.free_worker_index > 0 ? policy.free_worker_index : kAssumedFreeIndex);
+    if (is_python_environment(policy.environment)) first = std::max(first, policy.free_worker_index);
   }
   return first;
 }

@@ -76,7 +76,7 @@ std::vector<ColumnRange> limit_normalisation(const std::string& parts, const std
             "in the module, or declare a Box of floats");
     c.network.normalise_observations = false;
   } else if (stored && !asked) {
-    // Earlier releases turned a preset's normalisation off for the sake of one Discrete entry.
+    // The stored weights expect raw observations, whatever the preset says.
     c.network.normalise_observations = false;
     c.warnings.push_back(fmt::format("observations are not normalised, since {} was trained without", stored->source));
   }

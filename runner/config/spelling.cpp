@@ -29,9 +29,8 @@ std::string without_separators(std::string_view word) {
 
 std::string folded(std::string_view word) {
   static const std::map<std::string, std::string> meanings = [] {
-    std::map<std::string, std::string> forms = {{"lr", "learningrate"},    {"lockstep", "sync"},
-                                                {"synchronous", "sync"},   {"freerunning", "async"},
-                                                {"asynchronous", "async"}, {"ppolstm", "recurrentppo"}};
+    std::map<std::string, std::string> forms = {
+        {"lr", "learningrate"}, {"synchronous", "sync"}, {"asynchronous", "async"}, {"ppolstm", "recurrentppo"}};
     // CleanRL's option names are accepted too.
     forms.insert({{"numenvs", "nenvs"}, {"numsteps", "nsteps"}, {"updateepochs", "epochs"}, {"envid", "env"}});
     forms.insert({{"clipcoef", "clip"}, {"clipvloss", "clipvalue"}, {"anneallr", "anneallearningrate"}});

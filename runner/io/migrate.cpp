@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <regex>
 #include <sstream>
-#include <string>
+#include <utility>
 
 #include "algorithms/descriptor.hpp"
 #include "algorithms/tabular/table_presets.hpp"
@@ -16,6 +17,12 @@ constexpr auto kOlderPolicyFormats = std::to_array<std::string_view>(
     {"prl-policy-1", "prl-policy-2", "prl-policy-3", "prl-policy-4", "prl-policy-5", "prl-policy-6", "prl-policy-7"});
 constexpr auto kOlderCheckpointFormats =
     std::to_array<std::string_view>({"prl-checkpoint-3", "prl-checkpoint-4", "prl-checkpoint-5"});
+
+// --schedule also took the words that records have.
+constexpr std::array kOlderSchedules = {std::pair{"lock-step", "sync"}, std::pair{"free-running", "async"}};
+
+// Older policies do not say which worker indices their training used. Few trainings have this many instances.
+constexpr int kAssumedFreeIndex = kIndicesOfRun / 2;
 
 void add_missing_keys(const Json& meanings, Json& json) {
   for (const auto& [key, value] : meanings.items()) {
@@ -48,9 +55,7 @@ void migrate_options(Json& header) {
   if (!header.contains("options")) header["options"] = options_of_first_release(settings);
   Json& options = header["options"];
   if (!options.contains("preset")) options["preset"] = preset_of_first_releases(settings.at("/algorithm"));
-  const std::string schedule = options.value("schedule", "");
-  if (schedule == "lock-step") options["schedule"] = "sync";
-  if (schedule == "free-running") options["schedule"] = "async";
+  if (options.contains("schedule")) options["schedule"] = migrated_schedule(options.at("schedule"));
 }
 
 // Before DQN had soft targets, --tau was accepted and left out. The command of such a run may still have it.
@@ -106,7 +111,8 @@ void migrate_policy(Json& header) {
                     {"normalise_rewards", false},
                     {"action_counts", Json::array()},
                     {"policy_hidden", Json::array()},
-                    {"value_hidden", Json::array()}},
+                    {"value_hidden", Json::array()},
+                    {"free_worker_index", kAssumedFreeIndex}},
                    header);
 }
 
@@ -119,6 +125,26 @@ void migrate_checkpoint(std::string_view format, Json& header) {
   } else {
     migrate_progress_of_agents(header.at("measured"));
   }
+}
+
+void migrate_record(Json& record) {
+  long round = 0;
+  for (Json& point : record.at("curve")) {
+    round = point.value("round", round + 1);
+    point["round"] = round;
+  }
+}
+
+std::string migrated_schedule(const std::string& schedule) {
+  for (const auto& [older, present] : kOlderSchedules) {
+    if (schedule == older) return present;
+  }
+  return schedule;
+}
+
+std::string migrated_study(std::string text) {
+  for (const auto& [older, present] : kOlderSchedules) text = std::regex_replace(text, std::regex(older), present);
+  return text;
 }
 
 }  // namespace prl

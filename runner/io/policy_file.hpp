@@ -29,7 +29,7 @@ struct Policy {
   std::string ignored_keys = {};
   int evaluation_instances = 0;  // that its run's evaluations put into one Python interpreter; 0: not known
   std::optional<bool> dueling = {};  // of action values: whether the head gives advantages; empty: not known
-  int free_worker_index = 0;         // above the numbers of its run's Python instances; 0: not known
+  int free_worker_index = 0;         // above the numbers of its run's Python instances
 };
 
 // Written whole or not at all; throws std::runtime_error.

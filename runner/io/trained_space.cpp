@@ -95,7 +95,7 @@ void TrainedSpace::impose_on(EnvironmentOptions& options) const {
 }
 
 std::vector<std::string> TrainedSpace::check(const EnvironmentInfo& environment, const std::string& source) const {
-  // Releases up to 0.8.0 let the wrapper normalise, so their networks cannot take raw observations.
+  // Without this mark the network was trained behind the wrapper, and cannot take raw observations.
   if (environment.needs_normalised_observations && is_saved_callable(environment_name, std::string(environment.name)) &&
       observation_parts.find(R"("replaces_wrapper")") == std::string::npos) {
     throw UsageError(

@@ -87,7 +87,7 @@ struct TrainingResult {
   long diverged_round = 0;          // after which they were no longer finite, from 1; 0: none
   std::exception_ptr failure = {};  // what a round has thrown, such as WorkerDied; other workers may be anywhere
   bool learner_lost = false;        // the learner's state no longer goes with those parameters
-  // Some points of the curve come from a checkpoint of a version that did not measure the weights alone.
+  // The disagreement of some resumed points also covers the normaliser's statistics (io/migrate.cpp).
   bool disagreement_includes_statistics = false;
   TimedWindow window;  // checkpoints do not keep it
   std::vector<LagBoundCounts> lag_bound = {};  // by worker, over the counted rounds that had a bound

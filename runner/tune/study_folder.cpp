@@ -9,6 +9,7 @@
 
 #include "runner/config/run_configuration.hpp"
 #include "runner/io/atomic_file.hpp"
+#include "runner/io/migrate.hpp"
 #include "runner/io/redaction.hpp"
 
 namespace prl {
@@ -37,7 +38,7 @@ void make_folder(const fs::path& folder) {
 void check_same_plan(const fs::path& folder, const Json& there, const Json& plan) {
   for (const auto& [key, value] : plan.items()) {
     if (there.contains(key) && there.at(key) == value) continue;
-    if (key == "study" && matches_redacted(there.value(key, ""), value.get<std::string>())) continue;
+    if (key == "study" && matches_redacted(migrated_study(there.value(key, "")), migrated_study(value))) continue;
     throw UsageError(
         fmt::format("--resume: {} has a study with another {}; give what it was begun with, or another "
                     "--output",
@@ -194,6 +195,7 @@ void StudyFolder::remove_checkpoints() const {
 
 void restore_choices(const SettingSpace& space, TrialSetting& setting) {
   for (std::size_t d = 0; d < std::min(space.size(), setting.size()); ++d) {
+    if (space[d].option == "--schedule") setting[d] = migrated_schedule(setting[d]);
     for (std::size_t position = 0; position < space[d].values.size(); ++position) {
       if (setting[d] == choice_label(position)) setting[d] = space[d].values[position];
     }

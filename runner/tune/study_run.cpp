@@ -8,6 +8,7 @@
 #include <tuple>
 
 #include "parallel/transport/communication.hpp"
+#include "runner/io/migrate.hpp"
 #include "runner/io/redaction.hpp"
 #include "runner/tune/trial_words.hpp"
 
@@ -24,11 +25,9 @@ std::optional<double> objective_of(const Json& record, Objective objective, long
   const auto take = [&](double mean) {
     value = objective == Objective::kBest && value ? std::max(*value, mean) : mean;
   };
-  long round = 0;
   for (const Json& point : record.at("curve")) {
-    // Released records have a point for every round, and do not number them.
-    round = point.value("round", round + 1);
-    if (round > rounds && point.contains("evaluation_return")) take(point.at("evaluation_return").get<double>());
+    const bool counts = point.at("round").get<long>() > rounds && point.contains("evaluation_return");
+    if (counts) take(point.at("evaluation_return").get<double>());
   }
   if (record.contains("final_evaluation")) take(record.at("final_evaluation").at("mean").get<double>());
   return value;
@@ -36,7 +35,9 @@ std::optional<double> objective_of(const Json& record, Objective objective, long
 
 Json read_record(const std::filesystem::path& path) {
   std::ifstream file(path);
-  return Json::parse(file);
+  Json record = Json::parse(file);
+  migrate_record(record);
+  return record;
 }
 
 long steps_of(const Json& record) { return record.at("counts").at("environment_steps").get<long>(); }

@@ -79,7 +79,7 @@ TrialWords trial_words(const Study& study, const StudyFolder& folder, const Tria
     words.push_back(fmt::format("--rounds={}", trial.rounds - rounds_before(plan, trial)));
     if (!trial.parent && !trial.after) return made;
     const TrialStage from = trial.parent ? *trial.parent : TrialStage{trial.number, *trial.after};
-    // Released folders have only the last policy, under the other name.
+    // Without a file of its own, the last policy is the one that was ranked.
     const std::filesystem::path last = folder.last_policy_of({from.number, from.stage});
     words.push_back("--initial-policy=" + (exists(last) ? last : folder.policy_of({from.number, from.stage})).string());
     words.push_back(seed_word(setting, trial));

@@ -215,6 +215,15 @@ def whole_study(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
     return tune(folder, "asha", 3)
 
 
+def test_a_folder_that_names_a_schedule_as_records_do_resumes(tmp_path):
+    study_file(tmp_path, RUNGS, 'schedule = "sync"\n')
+    whole = tune(tmp_path, "random", 2)
+    plan = tmp_path / "found" / "plan.json"
+    plan.write_text(plan.read_text().replace("sync", "lock-step"))
+    (tmp_path / "found" / "trials" / "0001-0.json").unlink()
+    assert tune(tmp_path, "random", 2, "--resume")["results"] == whole["results"]
+
+
 @pytest.mark.parametrize("how", [signal.SIGKILL, signal.SIGINT])
 def test_a_study_that_is_killed_or_interrupted_resumes(
     tmp_path: Path, how: signal.Signals, whole_study: dict[str, Any]

@@ -107,6 +107,8 @@ REFUSED = [
     ("--collect mpi --workers 2 --all-reduce library", "give --collect mpi --agreement all-reduce"),
     ("--collect threads --workers 2 --agreement all-reduce --shards 4", "4 shards for 2 workers"),
     ("--agreement hogwild --schedule async", "--schedule"),
+    ("--schedule lock-step", "sync, pipelined, async"),
+    ("--workers 2 --schedule free-running", "sync, pipelined, async"),
     ("--collect threads --agreement hogwild", "use --schedule async"),
     ("--collect threads --workers 3 --agreement hogwild --schedule async", "3 workers do not divide 8"),
     ("--collect threads --workers 2 --agreement hogwild --schedule async --shards 2", "--shards and"),
