@@ -161,7 +161,7 @@ std::string help_text(const Command& command, const OptionList& options, bool al
   std::vector<std::string_view> groups;
   std::map<std::string_view, std::string> sections;
   for (const Option& option : options.rows) {
-    if (!all && !option.is_common) continue;
+    if (option.is_hidden || (!all && !option.is_common)) continue;
     if (!sections.contains(option.group)) groups.push_back(option.group);
     sections[option.group] += help_of(option);
   }

@@ -37,8 +37,15 @@ double share_to_check(const ModeDescriptor& mode) {
   return launched_ranks() > 0 && launched_rank_on_host() == 0 ? share_of_ranks_on_host() : 0.0;
 }
 
+void require_memory(double bytes) {
+  const double there = memory_bytes();
+  if (bytes <= there) return;
+  throw UsageError(
+      fmt::format("the run needs {:.3g} GB of memory, and there are {:.3g}; {}", bytes / 1e9, there / 1e9, memory_advice()));
+}
+
 void expect_largest(std::initializer_list<Demand> demands, double share) {
-  if (share * advise_on_largest(demands).bytes > memory_bytes()) throw std::bad_alloc();
+  require_memory(share * advise_on_largest(demands).bytes);
 }
 
 const char* option_of_network(const RunConfiguration& c) {
@@ -97,10 +104,7 @@ void expect_memory_of_images(const RunConfiguration& c, const Json& settings) {
   const double share = share_to_check(c.mode);
   double all = 0.0;
   for (const Demand& demand : demands) all += share * demand.bytes;
-  if (const double there = memory_bytes(); all > there) {
-    throw UsageError(fmt::format("the run needs {:.3g} GB of memory, and there are {:.3g}; {}", all / 1e9, there / 1e9,
-                                 memory_advice()));
-  }
+  require_memory(all);
 }
 
 }  // namespace

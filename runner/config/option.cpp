@@ -126,6 +126,11 @@ Option& Option::common() {
   return *this;
 }
 
+Option& Option::hidden() {
+  is_hidden = true;
+  return *this;
+}
+
 Option& Option::repeating() {
   repeats = true;
   return *this;

@@ -80,6 +80,7 @@ struct Option {
   std::string_view group = {};
   std::string default_text = {};  // of an option without a member
   bool is_common = false;         // --help shows it, and not only --help-all
+  bool is_hidden = false;         // no help shows it, since it has no effect
   bool repeats = false;           // every value counts, and not only the last
   long least = std::numeric_limits<long>::min();
   std::uint64_t most = std::numeric_limits<long>::max();
@@ -98,6 +99,7 @@ struct Option {
 
   // These describe a row, and can be chained.
   Option& common();
+  Option& hidden();
   Option& repeating();
   Option& typed(std::string type);
   Option& by_default(std::string text);

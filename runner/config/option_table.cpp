@@ -527,13 +527,12 @@ void add_sb3_options(OptionList& options) {
   add("--ortho-init", "true|false", "the opposite of --uniform-initialisation");
   add("--use-rms-prop", "true|false", "false means --optimiser adam (a2c)");
 
-  options.begin_group("Of Stable-Baselines3, and refused unless they have this value");
+  // These keywords are ignored, or refused unless they have the one value that prl follows.
   const std::vector<std::string> own = options.names();
   for (const Sb3Keyword& keyword : sb3_keywords()) {
     const std::string name = option_name(keyword.name);
     if (!keyword.only || options.find(known_spelling(name, own)) != nullptr) continue;
-    const std::string value = keyword.only->empty() ? "None" : keyword.only->front();
-    add(name.c_str(), "VALUE", keyword.ignored ? "any, since it does not change what is learned" : value);
+    options.add(name, without_member("VALUE"), "").hidden();
   }
 }
 
@@ -546,15 +545,20 @@ void add_cleanrl_options(OptionList& options) {
   add("--train-frequency", "N", "steps of each environment per update (dqn)");
   add("--save-model", "true|false", "--save-policy ENV__EXP-NAME__SEED__TIME.policy");
   add("--exp-name", "NAME", "a part of the name of that file");
-  add("--torch-deterministic", "VALUE", "any, since synchronous runs on the CPU always repeat");
+  // Synchronous runs on the CPU always repeat.
+  options.add("--torch-deterministic", without_member("VALUE"), "").hidden();
+
   options.begin_group(kLeftOutGroup);
-  add("--cuda", "VALUE", "prl learns on a GPU only with --device cuda");
-  add("--track", "VALUE", "--tensorboard DIR logs a run");
-  add("--wandb-project-name", "VALUE", "--tensorboard DIR logs a run");
-  add("--wandb-entity", "VALUE", "--tensorboard DIR logs a run");
-  add("--capture-video", "VALUE", "prl records no videos");
-  add("--upload-model", "VALUE", "prl uploads nothing");
-  add("--hf-entity", "VALUE", "prl uploads nothing");
+  const auto leave_out = [&options](const char* name, const char* counterpart) {
+    options.add(name, without_member("VALUE"), counterpart).hidden();
+  };
+  leave_out("--cuda", "prl learns on a GPU only with --device cuda");
+  leave_out("--track", "--tensorboard DIR logs a run");
+  leave_out("--wandb-project-name", "--tensorboard DIR logs a run");
+  leave_out("--wandb-entity", "--tensorboard DIR logs a run");
+  leave_out("--capture-video", "prl records no videos");
+  leave_out("--upload-model", "prl uploads nothing");
+  leave_out("--hf-entity", "prl uploads nothing");
 }
 
 // A table from rollouts has the records of a network, and so the same rows, but for their help.

@@ -34,7 +34,7 @@ void add_environment_options(OptionList& options, EnvironmentOptions& environmen
 void add_action_option(OptionList& options, std::string name, EvaluationAction& action);
 void add_progress_option(OptionList& options, ProgressStyle& style);
 
-// The title of CleanRL's options that prl leaves out. The help of each names prl's counterpart.
+// The group of CleanRL's options that prl leaves out with a warning. The help text of each names prl's counterpart.
 inline constexpr std::string_view kLeftOutGroup = "Of CleanRL, and left out with a warning unless they are false";
 
 }  // namespace prl
