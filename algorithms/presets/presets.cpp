@@ -25,15 +25,19 @@ namespace prl {
 namespace {
 
 // The presets' texts point into these tables, which therefore live as long as the program.
-const toml::array& preset_tables(std::string_view rule) {
+const toml::array& presets_in_file(std::string_view stem) {
   static const auto files = [] {
     std::map<std::string_view, toml::table> parsed;
     for (const auto& [name, text] : kPresetTexts) parsed.emplace(name, toml::parse(std::string_view(text)));
     return parsed;
   }();
-  const auto file = files.find(descriptor_of(default_setting(rule)).capabilities.multi_agent ? "multi_agent" : rule);
-  if (file == files.end()) throw std::logic_error("algorithms/presets/ lacks " + std::string(rule) + ".toml");
+  const auto file = files.find(stem);
+  if (file == files.end()) throw std::logic_error("algorithms/presets/ lacks " + std::string(stem) + ".toml");
   return *file->second["preset"].as_array();
+}
+
+const toml::array& preset_tables(std::string_view rule) {
+  return presets_in_file(descriptor_of(default_setting(rule)).capabilities.multi_agent ? "multi_agent" : rule);
 }
 
 [[noreturn]] void refuse_key(std::string_view key, const toml::node& node) {
@@ -124,9 +128,19 @@ RulePreset resolved_preset(const toml::table& table, const PresetRequest& reques
   return preset;
 }
 
+TablePreset table_preset_from(const toml::table& table) {
+  const auto text = [&table](std::string_view key) { return preset_value<std::string_view>(key, table.at(key)); };
+  return {.name = text("name"),
+          .description = text("description"),
+          .steps = preset_value<long>("steps", table.at("steps")),
+          .step_size = text("step_size"),
+          .epsilon = text("epsilon"),
+          .local_updates = table["local_updates"].value_or(1)};
+}
+
 std::vector<RulePreset> presets_of_table(std::string_view rule) {
   std::vector<RulePreset> presets;
-  for (const TablePreset& shared : kTablePresets) {
+  for (const TablePreset& shared : table_presets()) {
     RulePreset& preset = presets.emplace_back();
     preset.name = shared.name;
     preset.description = shared.description;
@@ -146,10 +160,24 @@ std::vector<RulePreset> presets_of_table(std::string_view rule) {
 
 }  // namespace
 
+const std::vector<TablePreset>& table_presets() {
+  static const std::vector<TablePreset> presets = [] {
+    std::vector<TablePreset> listed;
+    for (const toml::node& preset : presets_in_file("table")) listed.push_back(table_preset_from(*preset.as_table()));
+    return listed;
+  }();
+  return presets;
+}
+
+const TablePreset* find_table_preset(std::string_view name) {
+  const auto found = std::ranges::find(table_presets(), name, &TablePreset::name);
+  return found == table_presets().end() ? nullptr : &*found;
+}
+
 std::vector<RulePreset> presets_of(std::string_view rule, std::string_view environment, ActionKind actions) {
   if (descriptor_of(default_setting(rule)).capabilities.table) return presets_of_table(rule);
   if (environment.starts_with("gym:")) environment.remove_prefix(4);
-  // With continuous=true it is the task that Gymnasium also registers under this name.
+  // Gymnasium also registers LunarLander with continuous=true under a name of its own.
   if (environment.starts_with("LunarLander-") && actions == ActionKind::kContinuous) {
     environment = "LunarLanderContinuous";
   }

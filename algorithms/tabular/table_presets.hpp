@@ -1,8 +1,8 @@
-// The presets of Q-learning and SARSA. They mean the same for agents and for a table that learns from rollouts.
+// The presets of Q-learning and SARSA, as algorithms/presets/table.toml lists them.
 #pragma once
 
-#include <array>
 #include <string_view>
+#include <vector>
 
 namespace prl {
 
@@ -18,27 +18,14 @@ struct TablePreset {
   int local_updates = 1;       // of agents whose worker has a table of its own
 };
 
-inline constexpr TablePreset kDefaultOfRollouts = {.name = "table",
-                                                   .description = "the default of a table that learns from rollouts",
-                                                   .steps = 200'000,
-                                                   .step_size = "power:0.6",
-                                                   .epsilon = "total:1:0.1:100000"};
+inline constexpr std::string_view kDefaultOfRollouts = "table";
+inline constexpr std::string_view kBasicTable = "basic";
+inline constexpr std::string_view kTunedTable = "tuned";
+inline constexpr std::string_view kDefaultOfAgents = kTunedTable;
 
-inline constexpr TablePreset kBasicTable = {.name = "basic",
-                                            .description = "a constant epsilon; too short for Taxi",
-                                            .steps = 100'000,
-                                            .step_size = "power:0.8",
-                                            .epsilon = "constant:0.1"};
+const std::vector<TablePreset>& table_presets();
 
-inline constexpr TablePreset kTunedTable = {.name = "tuned",
-                                            .description = "solves Taxi, CliffWalking and FrozenLake",
-                                            .steps = 1'000'000,
-                                            .step_size = "power:0.6",
-                                            .epsilon = "linear:1:0.1:50%",
-                                            .local_updates = 256};
-
-inline constexpr TablePreset kDefaultOfAgents = kTunedTable;
-
-inline constexpr std::array kTablePresets = {kDefaultOfRollouts, kBasicTable, kTunedTable};
+// Returns null if no preset has that name.
+const TablePreset* find_table_preset(std::string_view name);
 
 }  // namespace prl

@@ -122,7 +122,7 @@ void register_table(const std::string& algorithm) {
   for (const auto collect : {CollectMode::kSerial, CollectMode::kThreads, CollectMode::kProcesses, CollectMode::kMpi}) {
     for (const int workers : counts_of(collect)) {
       Settings options;
-      options.set("--preset", kBasicTable.name);
+      options.set("--preset", kBasicTable);
       options.set("--algorithm", algorithm);
       options.set("--step-cost", "busy:1us");
       options.set("--collect", name_of(collect));

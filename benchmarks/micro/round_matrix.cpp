@@ -169,7 +169,7 @@ bool has_local_agents(const TabularCell& cell) {
 // A GPU's threads would queue for FrozenLake's 64 cells, so these rows and their serial row have a larger table.
 void register_gpu_table(const TabularCell& cell) {
   Settings options;
-  options.set("--preset", kBasicTable.name);
+  options.set("--preset", kBasicTable);
   options.set("--algorithm", name_of(cell.rule));
   options.set("--experience", name_of(cell.experience));
   options.set("--env", "RandomMdp-S4096-A4");
@@ -191,7 +191,7 @@ void register_gpu_table(const TabularCell& cell) {
 
 void register_cell(const TabularCell& cell, int workers, Schedule schedule) {
   Settings options;
-  options.set("--preset", kBasicTable.name);
+  options.set("--preset", kBasicTable);
   options.set("--schedule", term_of(schedule));
   if (has_local_agents(cell)) options.set("--local-updates", kLocalAgentSteps);
   options.set("--algorithm", name_of(cell.rule));

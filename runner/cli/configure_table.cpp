@@ -20,12 +20,10 @@
 namespace prl {
 namespace {
 
-const TablePreset& table_preset(const std::string& name) {
+const TablePreset& table_preset(std::string_view name) {
+  if (const TablePreset* const preset = find_table_preset(name)) return *preset;
   std::vector<std::string> names;
-  for (const TablePreset& preset : kTablePresets) {
-    if (preset.name == name) return preset;
-    names.emplace_back(preset.name);
-  }
+  for (const TablePreset& preset : table_presets()) names.emplace_back(preset.name);
   throw UsageError(unknown_name("--preset", name, names));
 }
 
@@ -101,7 +99,7 @@ void prepare_table_from_rollouts(RunConfiguration& c) {
   refuse_modes_without_rollouts(c);
   Settings& settings = c.settings;
   if (settings.has("--step-size")) parse_option("--step-size", settings.text("--step-size"), parse_step_size);
-  const TablePreset& preset = c.preset.empty() ? kDefaultOfRollouts : table_preset(c.preset);
+  const TablePreset& preset = table_preset(c.preset.empty() ? kDefaultOfRollouts : c.preset);
   double steps = settings.get<double>("--steps").value_or(preset.steps);
   if (const auto rounds = settings.get<double>("--rounds")) {
     steps = *rounds * settings.get<double>("--steps-per-round").value_or(kTableStepsPerRound);

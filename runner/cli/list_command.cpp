@@ -228,7 +228,7 @@ void print_presets() {
     }
   }
   fmt::print("\nPresets of {}\n", fmt::join(tabular_rule_names(), " and "));
-  for (const TablePreset& preset : kTablePresets) fmt::print("  {:<14} {}\n", preset.name, preset.description);
+  for (const TablePreset& preset : table_presets()) fmt::print("  {:<14} {}\n", preset.name, preset.description);
 }
 
 // A row of the matrix: for each algorithm, the initials of the collection modes that it has.

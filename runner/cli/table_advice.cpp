@@ -46,8 +46,8 @@ void print_optimum(const LearnedTable& learned) {
   const double tolerated_share = learned.on_policy ? 0.5 : 0.1;
   if (learned.ended_early || optimum - own <= tolerated_share * std::abs(optimum)) return;
   std::string remedy = "more --steps";
-  if (learned.preset != kTunedTable.name) {
-    remedy += fmt::format(", or --preset {} with its own step size and epsilon", kTunedTable.name);
+  if (learned.preset != kTunedTable) {
+    remedy += fmt::format(", or --preset {} with its own step size and epsilon", kTunedTable);
   }
   constexpr double kShortSightedGamma = 0.95;
   if (learned.gamma <= kShortSightedGamma) remedy += ", or a larger --gamma";

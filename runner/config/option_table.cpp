@@ -130,13 +130,13 @@ OptionValue rounds_of(std::vector<int>& member) {
 
 Json null_unless(bool applies, Json value) { return applies ? std::move(value) : Json(); }
 
-std::string table_preset_help(const TablePreset& usual) {
+std::string table_preset_help(std::string_view usual) {
   std::string text;
-  for (const TablePreset& preset : kTablePresets) {
+  for (const TablePreset& preset : table_presets()) {
     text += fmt::format("{} is {} steps, step size {}, epsilon {}; ", preset.name, preset.steps, preset.step_size,
                         preset.epsilon);
   }
-  return fmt::format("{}{} {} [{}]", text, kTunedTable.name, kTunedTable.description, usual.name);
+  return fmt::format("{}{} {} [{}]", text, kTunedTable, find_table_preset(kTunedTable)->description, usual);
 }
 
 // The options of every training. `Configuration` is RunConfiguration or TabularConfiguration.
@@ -624,7 +624,7 @@ void add_table_mode_options(OptionList& options, TabularConfiguration& c) {
   options
       .add("--local-updates", value_of(c.local_updates),
            fmt::format("a worker's updates between synchronisations [1; {} for agents with the preset {}]",
-                       kTunedTable.local_updates, kTunedTable.name))
+                       find_table_preset(kTunedTable)->local_updates, kTunedTable))
       .range(1, 1'000'000)
       .of_mode();
   options.add("--agents", value_of(c.agents), "agents of all workers together; also --envs [workers; 1024 on a GPU]")

@@ -70,7 +70,7 @@ struct TabularConfiguration {
   int final_episodes = 100;                   // that the greedy policy plays at the end
   std::optional<double> stop_at_return = {};  // the run ends once the greedy policy holds it
   GpuKernels gpu_kernels = GpuKernels::kDevice;
-  std::string preset = std::string(kDefaultOfAgents.name);
+  std::string preset = std::string(kDefaultOfAgents);
   std::optional<int> evaluation_episodes = {};  // if given, every evaluation plays the greedy policy
   OutputSetting outputs;
   Settings settings;  // that the configuration was made from

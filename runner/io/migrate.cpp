@@ -46,7 +46,7 @@ Json options_of_first_release(const Json& settings) {
 
 // The first releases stored no preset. Their default for a network is the preset that follows today's.
 std::string_view preset_of_first_releases(const std::string& algorithm) {
-  if (descriptor_of(default_setting(algorithm)).capabilities.table) return kBasicTable.name;
+  if (descriptor_of(default_setting(algorithm)).capabilities.table) return kBasicTable;
   return presets_of(algorithm, "").at(1).name;
 }
 

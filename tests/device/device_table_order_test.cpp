@@ -83,7 +83,7 @@ TEST_CASE("Samples of the model approach the optimum from old values") {
 
 TEST_CASE("A GPU's default agents solve Taxi from old values with the tuned preset") {
   constexpr int kAgents = 1024;
-  const prl::TablePreset& preset = prl::kTunedTable;
+  const prl::TablePreset& preset = *prl::find_table_preset(prl::kTunedTable);
   const prl::TransitionTable table = prl::transition_table("Taxi-v4");
   const int limit = prl::table_time_limit("Taxi-v4");
   for (const auto kernel : {prl::TableKernel::kQLearningAgents, prl::TableKernel::kSarsaAgents}) {
