@@ -64,11 +64,6 @@ class LocalAgents {
   std::uint64_t next_ = 0;
 };
 
-// Takes the place of a source of sampled transitions where a worker's own agents make them.
-struct AgentSource {
-  int worker = 0;
-};
-
 inline LocalAgents local_learner(const TabularParts& parts, const AgentSource& source, const TableSpans& tables) {
   return {parts, tables, source.worker};
 }

@@ -1,6 +1,6 @@
 #include "runner/tabular/tabular_cells.hpp"
 
-#include "runner/tabular/tabular_loops.hpp"
+#include "runner/tabular/tabular_parts.hpp"
 
 namespace prl {
 namespace {
@@ -45,11 +45,7 @@ void describe_batches(const TabularConfiguration& c, TabularMode& mode) {
   mode.batch = c.batch;
   mode.steps_at_once = static_cast<std::uint64_t>(c.batch);
   mode.defining_options = {"batch"};
-  if (c.has_server()) {
-    mode.learn = {run_with_server, run_with_server};
-  } else {
-    mode.learn = {run_in_sweeps, run_in_sweeps};
-  }
+  mode.learn = c.has_server() ? run_with_server : run_in_sweeps;
 }
 
 // Every worker has a table of its own, and synchronises with a server or with neighbours.
@@ -63,25 +59,23 @@ void describe_local_tables(const TabularConfiguration& c, TabularMode& mode) {
     mode.steps_at_once = c.steps_of_round();
     mode.defining_options = {"workers", "local_updates"};
     if (c.gossips()) mode.defining_options.emplace_back("graph");
-    mode.learn = {run_in_rounds, run_in_rounds, run_agents_in_rounds};
+    mode.learn = run_in_rounds;
   } else if (mode.uses_mpi) {
     // Beside each worker that gossips, a thread answers its neighbours.
     mode.concurrent_mpi_calls = c.gossips();
-    mode.learn = {run_free_ranks, run_free_ranks, run_agents_on_free_ranks};
+    mode.learn = run_free_ranks;
   } else if (c.gossips()) {
-    mode.learn = {run_in_pairs, run_in_pairs, run_agents_in_pairs};
+    mode.learn = run_in_pairs;
   } else {
-    mode.learn = {run_with_server, run_with_server, run_agents_with_server};
+    mode.learn = run_with_server;
   }
 }
 
-// The kernels draw their own samples, so they need no source.
 void describe_gpu_table(const TabularConfiguration& c, TabularMode& mode) {
   mode.collects_on_gpu = true;
   mode.needs_gpu = c.gpu_kernels == GpuKernels::kDevice;
   mode.defining_options = {"collect"};
-  const auto from_samples = [](const TabularParts& parts, const auto& /*source*/) { run_table_on_gpu(parts); };
-  mode.learn = {from_samples, from_samples, run_table_on_gpu};
+  mode.learn = run_table_on_gpu;
 }
 
 }  // namespace
@@ -104,7 +98,7 @@ TabularMode mode_of(const TabularConfiguration& c) {
   } else {
     mode.exact = mode.one_worker;
     if (!mode.one_worker) mode.defining_options = {"workers"};
-    mode.learn = {run_on_one_table, run_on_one_table};
+    mode.learn = run_on_one_table;
   }
   return mode;
 }

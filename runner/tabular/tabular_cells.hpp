@@ -20,12 +20,7 @@ struct TabularMode : ModeDescriptor {
   bool has_checkpoints = false;
   std::uint64_t steps_at_once = 1;  // the run's steps are a multiple of it
   int batch = 1;                    // transitions that the workers draw together
-  // The factories by the kind of experience. Without the last, agents learn on one table in the CPU's memory.
-  struct {
-    void (*from_model)(const TabularParts&, const ModelSource<TransitionTable>&) = nullptr;
-    void (*from_pool)(const TabularParts&, const PoolSource&) = nullptr;
-    void (*from_agents)(const TabularParts&) = nullptr;
-  } learn;
+  void (*learn)(const TabularParts&) = nullptr;
 };
 
 TabularMode mode_of(const TabularConfiguration& configuration);

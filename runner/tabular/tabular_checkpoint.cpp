@@ -94,7 +94,7 @@ void save_shared_table(const TabularParts& parts, const std::function<void(RunSt
   RunState state;
   state.add("values", std::span(values));
   state.add("visits", std::span(visits));
-  if (mode_of(parts.configuration).asynchronous) state.add("steps", std::span(steps));
+  if (parts.mode.asynchronous) state.add("steps", std::span(steps));
   if (add_more) add_more(state);
   save(parts, state);
 }
@@ -167,7 +167,7 @@ void restore_shared_table(const TabularParts& parts) {
   RunState state;
   state.add("values", storage.q);
   state.add("visits", storage.visits);
-  if (mode_of(c).asynchronous) state.add("steps", std::span(steps));
+  if (parts.mode.asynchronous) state.add("steps", std::span(steps));
   restore_state(c, state);
   std::copy(storage.q.begin(), storage.q.end(), storage.after_sweep.begin());
   for (std::size_t worker = 0; worker < steps.size(); ++worker) storage.steps[worker].steps.store(steps[worker]);

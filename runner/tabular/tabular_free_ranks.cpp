@@ -10,7 +10,7 @@
 #include "parallel/tabular/rank_member.hpp"
 #include "parallel/transport/mpi/mpi_transport.hpp"
 #include "runner/tabular/meeting_worker.hpp"
-#include "runner/tabular/tabular_loops.hpp"
+#include "runner/tabular/tabular_parts.hpp"
 
 namespace prl {
 namespace {
@@ -179,10 +179,8 @@ void run_rank(const TabularParts& parts, const Source& source) {
 
 }  // namespace
 
-void run_free_ranks(const TabularParts& parts, const ModelSource<TransitionTable>& source) { run_rank(parts, source); }
-
-void run_free_ranks(const TabularParts& parts, const PoolSource& source) { run_rank(parts, source); }
-
-void run_agents_on_free_ranks(const TabularParts& parts) { run_rank(parts, AgentSource{}); }
+void run_free_ranks(const TabularParts& parts) {
+  with_source(parts, [&](const auto& source) { run_rank(parts, source); });
+}
 
 }  // namespace prl

@@ -4,7 +4,7 @@
 #include "device/learning/table_training_run.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
-#include "runner/tabular/tabular_loops.hpp"
+#include "runner/tabular/tabular_parts.hpp"
 
 namespace prl {
 namespace {
@@ -29,7 +29,7 @@ TableTrainingSetting kernel_setting_of(const TabularParts& parts) {
 }
 
 std::unique_ptr<TableTrainingRun> start_kernels(const TabularParts& parts, const TableTrainingSetting& setting) {
-  if (!mode_of(parts.configuration).needs_gpu) return table_training_on_host(parts.table, setting, parts.pool);
+  if (!parts.mode.needs_gpu) return table_training_on_host(parts.table, setting, parts.pool);
   const CudaDeviceAnswer answer = find_cuda_device();
   if (!answer.device) throw DeviceError(answer.reason + "; --gpu-kernels host runs the same code on the CPU");
   return table_training_on_device(parts.table, setting, parts.pool);

@@ -3,7 +3,7 @@
 #include "parallel/agree/gossip/member_average.hpp"
 #include "parallel/agree/gossip/pair_averaging.hpp"
 #include "runner/tabular/free_tables.hpp"
-#include "runner/tabular/tabular_loops.hpp"
+#include "runner/tabular/tabular_parts.hpp"
 
 namespace prl {
 namespace {
@@ -64,13 +64,9 @@ void run_pairs(const TabularParts& parts, const Source& source) {
 
 }  // namespace
 
-void run_in_pairs(const TabularParts& parts, const ModelSource<TransitionTable>& source) { run_pairs(parts, source); }
-
-void run_in_pairs(const TabularParts& parts, const PoolSource& source) { run_pairs(parts, source); }
-
-void run_agents_in_pairs(const TabularParts& parts) {
-  run_pairs(parts, AgentSource{});
-  parts.take_counts();
+void run_in_pairs(const TabularParts& parts) {
+  with_source(parts, [&](const auto& source) { run_pairs(parts, source); });
+  if (parts.configuration.experience == Experience::kAgents) parts.take_counts();
 }
 
 }  // namespace prl

@@ -77,6 +77,7 @@ class MpiSession;
 
 struct TabularParts {
   const TabularConfiguration& configuration;
+  const TabularMode& mode;
   const TransitionTable& table;
   std::span<const TabularTransition> pool;
   const std::atomic<bool>& stop;
@@ -100,10 +101,50 @@ struct TabularParts {
   }
 };
 
-// These factories let all workers update one table: in sweeps over a partition of its rows, or else alone or without locks.
-void run_in_sweeps(const TabularParts& parts, const ModelSource<TransitionTable>& source);
-void run_in_sweeps(const TabularParts& parts, const PoolSource& source);
-void run_on_one_table(const TabularParts& parts, const ModelSource<TransitionTable>& source);
-void run_on_one_table(const TabularParts& parts, const PoolSource& source);
+// Takes the place of a source of sampled transitions where a worker's own agents make them.
+struct AgentSource {
+  int worker = 0;
+};
+
+// Calls `learn` with the run's source of sampled transitions, which is the model or the pool.
+template <typename Learn>
+void with_samples(const TabularParts& parts, const Learn& learn) {
+  const std::uint64_t seed = parts.configuration.setting.seed;
+  if (parts.configuration.experience == Experience::kModel) {
+    learn(ModelSource<TransitionTable>(parts.table, seed));
+  } else {
+    learn(PoolSource(parts.pool, seed));
+  }
+}
+
+// Calls `learn` with such a source, or with an AgentSource if agents make the transitions.
+template <typename Learn>
+void with_source(const TabularParts& parts, const Learn& learn) {
+  if (parts.configuration.experience == Experience::kAgents) {
+    learn(AgentSource{});
+  } else {
+    with_samples(parts, learn);
+  }
+}
+
+// The loops of the parallel modes, which tabular_cells.cpp chooses from. Each leaves the final table in worker 0's
+// storage: the one that all share, the server's, or the average of the workers'. They throw what run_team() throws, and
+// std::runtime_error where a rank's messages fail.
+
+// All workers update one table, in sweeps over a partition of its rows.
+void run_in_sweeps(const TabularParts& parts);
+// One worker updates the table, or several do without locks.
+void run_on_one_table(const TabularParts& parts);
+// Workers with tables of their own synchronise after equally many updates, at a server or with their neighbours.
+void run_in_rounds(const TabularParts& parts);
+// A server merges the workers' tables asynchronously, or learns from the experience or the gradients that they send.
+void run_with_server(const TabularParts& parts);
+// Workers average their tables asynchronously in pairs, in shared memory (parallel/agree/gossip/pair_averaging.hpp).
+void run_in_pairs(const TabularParts& parts);
+// Asynchronous MPI ranks merge their tables or single cells at serving ranks, or average their tables in pairs.
+void run_free_ranks(const TabularParts& parts);
+// The threads of a GPU update one table (device/learning/table_steps.hpp). This loop writes its own checkpoints, and
+// throws DeviceError.
+void run_table_on_gpu(const TabularParts& parts);
 
 }  // namespace prl

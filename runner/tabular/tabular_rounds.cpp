@@ -17,7 +17,7 @@
 #include "parallel/transport/shared_memory_transport.hpp"
 #include "runner/tabular/local_agents.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
-#include "runner/tabular/tabular_loops.hpp"
+#include "runner/tabular/tabular_parts.hpp"
 #include "runner/trainers/gathered_state.hpp"
 
 namespace prl {
@@ -194,12 +194,8 @@ void run_where_configured(const TabularParts& parts, const Source& source) {
 
 }  // namespace
 
-void run_in_rounds(const TabularParts& parts, const ModelSource<TransitionTable>& source) {
-  run_where_configured(parts, source);
+void run_in_rounds(const TabularParts& parts) {
+  with_source(parts, [&](const auto& source) { run_where_configured(parts, source); });
 }
-
-void run_in_rounds(const TabularParts& parts, const PoolSource& source) { run_where_configured(parts, source); }
-
-void run_agents_in_rounds(const TabularParts& parts) { run_where_configured(parts, AgentSource{}); }
 
 }  // namespace prl

@@ -107,7 +107,7 @@ void run_shared(const TabularParts& parts, const Step& step, const StandIn& stan
 template <typename Source>
 void run_one_table(const TabularParts& parts, const Source& source) {
   const TabularConfiguration& c = parts.configuration;
-  if (mode_of(c).one_worker) {
+  if (parts.mode.one_worker) {
     const SingleLearner<Source> learner(source, parts.bootstrap(), c.setting.step_size, parts.storage.q,
                                         parts.storage.visits);
     run_alone(parts, learner, [&](std::uint64_t looks) { keep_shared_table(parts, looks); });
@@ -137,7 +137,7 @@ void run_agents(const TabularParts& parts) {
     std::uint64_t& updates = parts.storage.counts[index % workers].updates;
     RelaxedCells::store(updates, updates + agent.updates() - before);
   };
-  if (mode_of(c).one_worker) {
+  if (parts.mode.one_worker) {
     const auto add_agents = [&](RunState& state) {
       for (auto& agent : agents) agent.add_state(state, count);
     };
@@ -162,21 +162,6 @@ void run_agents(const TabularParts& parts) {
   parts.take_counts();
 }
 
-void run_experience(const TabularParts& parts, const TabularMode& mode) {
-  const TabularConfiguration& c = parts.configuration;
-  if (c.experience == Experience::kModel) {
-    mode.learn.from_model(parts, ModelSource<TransitionTable>(parts.table, c.setting.seed));
-  } else if (c.experience == Experience::kPool) {
-    mode.learn.from_pool(parts, PoolSource(parts.pool, c.setting.seed));
-  } else if (mode.learn.from_agents != nullptr) {
-    mode.learn.from_agents(parts);
-  } else if (mode.one_worker) {
-    run_agents<PlainCells>(parts);
-  } else {
-    run_agents<RelaxedCells>(parts);
-  }
-}
-
 // Gathered from the model, with a seed of its own: its transitions are not the run's draws.
 std::vector<TabularTransition> gather_pool(const TabularConfiguration& c, const TransitionTable& table) {
   std::vector<TabularTransition> pool;
@@ -187,10 +172,9 @@ std::vector<TabularTransition> gather_pool(const TabularConfiguration& c, const 
 }
 
 // With a session as one of its ranks, of which only rank 0 has a result.
-TabularResult run_here(const TabularConfiguration& c, const std::atomic<bool>& stop, const LookListener& listener,
-                       MpiSession* session) {
+TabularResult run_here(const TabularConfiguration& c, const TabularMode& mode, const std::atomic<bool>& stop,
+                       const LookListener& listener, MpiSession* session) {
   const double begin = monotonic_seconds();
-  const TabularMode mode = mode_of(c);
   const bool looks = session == nullptr || session->rank() == 0;
   TabularResult result = reached_before(c);
   const double seconds_before = result.seconds;
@@ -204,9 +188,9 @@ TabularResult run_here(const TabularConfiguration& c, const std::atomic<bool>& s
   TabularConfiguration to_run = c;
   // A solved run makes no more steps. Each asynchronous worker would fill up its own share of the total.
   if (result.reached) to_run.steps = mode.asynchronous ? 0 : result.steps;
-  const TabularParts parts{to_run, table, pool, stop, storage, looker, result, session};
+  const TabularParts parts{to_run, mode, table, pool, stop, storage, looker, result, session};
   if (!mode.local_parameters) restore_shared_table(parts);
-  run_experience(parts, mode);
+  mode.learn(parts);
   if (!looks) return result;
   // Serial agents, a GPU and workers with tables of their own have more state, and have saved it.
   const bool saved = mode.local_parameters || (c.experience == Experience::kAgents && mode.one_worker);
@@ -225,15 +209,19 @@ TabularResult run_here(const TabularConfiguration& c, const std::atomic<bool>& s
 
 }  // namespace
 
-void run_in_sweeps(const TabularParts& parts, const ModelSource<TransitionTable>& source) { run_sweeps(parts, source); }
-
-void run_in_sweeps(const TabularParts& parts, const PoolSource& source) { run_sweeps(parts, source); }
-
-void run_on_one_table(const TabularParts& parts, const ModelSource<TransitionTable>& source) {
-  run_one_table(parts, source);
+void run_in_sweeps(const TabularParts& parts) {
+  with_samples(parts, [&](const auto& source) { run_sweeps(parts, source); });
 }
 
-void run_on_one_table(const TabularParts& parts, const PoolSource& source) { run_one_table(parts, source); }
+void run_on_one_table(const TabularParts& parts) {
+  if (parts.configuration.experience != Experience::kAgents) {
+    with_samples(parts, [&](const auto& source) { run_one_table(parts, source); });
+  } else if (parts.mode.one_worker) {
+    run_agents<PlainCells>(parts);
+  } else {
+    run_agents<RelaxedCells>(parts);
+  }
+}
 
 void limit_curve(TabularResult& result, int limit) {
   const long stride = stride_of(result.looks(), limit);
@@ -246,14 +234,14 @@ std::optional<TabularResult> run_tabular(const TabularConfiguration& c, const st
   const TabularMode mode = mode_of(c);
   const CoreChoice cores(core_demand_of_workers(c.workers));
   if (!mode.uses_mpi) {
-    result = run_here(c, stop, listener, nullptr);
+    result = run_here(c, mode, stop, listener, nullptr);
     keep(*result);
     return result;
   }
   MpiSession session(std::nullopt, mode.concurrent_mpi_calls ? RankThreads::kTogether : RankThreads::kInTurn);
   tell_errors_of_rank(session.rank(), [&] {
     check_joined_ranks(session.size());
-    result = run_here(c, stop, listener, &session);
+    result = run_here(c, mode, stop, listener, &session);
     if (session.rank() == 0) keep(*result);
   });
   if (session.rank() > 0) result.reset();

@@ -9,7 +9,7 @@
 #include "runner/tabular/free_tables.hpp"
 #include "runner/tabular/local_tables.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
-#include "runner/tabular/tabular_loops.hpp"
+#include "runner/tabular/tabular_parts.hpp"
 
 namespace prl {
 namespace {
@@ -51,7 +51,7 @@ void run_merges(const TabularParts& parts, const Source& source) {
         // Before it asks for locks that the dead one may hold.
         if (member.stands_in()) tables.server().recover(worker, c.merge_rate, member.waiter());
         // Only a process can die at its merge.
-        const std::optional<int> kept = mode_of(c).forks_workers ? std::optional(worker) : std::nullopt;
+        const std::optional<int> kept = parts.mode.forks_workers ? std::optional(worker) : std::nullopt;
         MergingMember<double> server(tables.server(), {c.merge_rate, c.refresh_after_merge}, member.waiter(), kept);
         const TableSpans own = tables.of(worker);
         const std::span<const double> received = c.refresh_after_merge ? own.own : server.received();
@@ -155,30 +155,19 @@ void run_experience(const TabularParts& parts, const Source& source) {
   parts.result.steps = count.updates;
 }
 
-template <typename Source>
-void run_by_agreement(const TabularParts& parts, const Source& source) {
-  const TabularConfiguration& c = parts.configuration;
-  if (c.agreement == TableAgreement::kExperience) {
-    run_experience(parts, source);
-  } else if (c.agreement == TableAgreement::kGradients) {
-    run_gradients(parts, source);
-  } else {
-    run_merges(parts, source);
-  }
-  parts.result.updates = parts.result.steps;
-}
-
 }  // namespace
 
-void run_with_server(const TabularParts& parts, const ModelSource<TransitionTable>& source) {
-  run_by_agreement(parts, source);
-}
-
-void run_with_server(const TabularParts& parts, const PoolSource& source) { run_by_agreement(parts, source); }
-
-void run_agents_with_server(const TabularParts& parts) {
-  run_merges(parts, AgentSource{});
-  parts.take_counts();
+void run_with_server(const TabularParts& parts) {
+  const TabularConfiguration& c = parts.configuration;
+  if (c.agreement == TableAgreement::kExperience) {
+    with_samples(parts, [&](const auto& source) { run_experience(parts, source); });
+  } else if (c.agreement == TableAgreement::kGradients) {
+    with_samples(parts, [&](const auto& source) { run_gradients(parts, source); });
+  } else {
+    with_source(parts, [&](const auto& source) { run_merges(parts, source); });
+  }
+  parts.result.updates = parts.result.steps;
+  if (c.experience == Experience::kAgents) parts.take_counts();
 }
 
 }  // namespace prl
