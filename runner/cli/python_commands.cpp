@@ -10,6 +10,7 @@
 #include <stdexcept>
 
 #include "core/process/installed_file.hpp"
+#include "core/process/subprocess.hpp"
 #include "envs/external/python_request.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/process/processor_level.hpp"
@@ -30,9 +31,7 @@ void hand_over_to_python(const std::vector<std::string>& arguments) {
       "import sys; sys.path.insert(0, sys.argv.pop(1)); from prl.commands import main; main()",
       installed_file("python/prl").parent_path().string()};
   words.insert(words.end(), arguments.begin(), arguments.end());
-  std::vector<char*> pointers(words.size() + 1);
-  std::ranges::transform(words, pointers.begin(), [](std::string& word) { return word.data(); });
-  execvp(pointers.front(), pointers.data());
+  replace_process(words);
   throw std::runtime_error(fmt::format("prl {} needs Python 3.11, and {} cannot be started ({}): set PRL_PYTHON",
                                        arguments.front(), words.front(), std::strerror(errno)));
 }

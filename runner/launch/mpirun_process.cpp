@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -18,6 +17,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/process/subprocess.hpp"
 #include "parallel/transport/stop_signals.hpp"
 #include "runner/launch/mpi_launcher.hpp"
 #include "runner/launch/mpirun_output.hpp"
@@ -28,45 +28,17 @@ namespace {
 constexpr int kEndsMpirun = SIGINT;
 constexpr int kStoppedStatus = 128 + SIGINT;
 
-struct Pipe {
-  Pipe() {
-    if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
-      throw std::runtime_error(fmt::format("cannot open a pipe to mpirun: {}", std::strerror(errno)));
-    }
-  }
-  ~Pipe() {
-    ::close(ends[0]);
-    close_writing();
-  }
-  Pipe(const Pipe&) = delete;
-  Pipe& operator=(const Pipe&) = delete;
-  void close_writing() {
-    if (ends[1] >= 0) ::close(ends[1]);
-    ends[1] = -1;
-  }
-
-  std::array<int, 2> ends{-1, -1};  // to read from, to write to
-};
-
 // A process group of its own keeps a terminal's Ctrl-C away, which mpirun would get twice: the second time it ends the
 // ranks before they can keep anything. Slurm sends SIGTERM to every process of a job, and mpirun would then kill its
 // ranks within a second, so it never sees that signal, and kEndsMpirun stands in for it.
-[[noreturn]] void become_mpirun(const std::vector<char*>& words, pid_t parent, const sigset_t& mask, bool hydra,
-                                const Pipe& notices, const Pipe& failure) {
+void prepare_mpirun(const sigset_t& mask, bool hydra, const Pipe& notices) {
   ::setpgid(0, 0);
-  // Hydra only passes other signals on, and would wait for ranks that are stuck or stopped.
-  ::prctl(PR_SET_PDEATHSIG, hydra ? SIGKILL : kEndsMpirun);
-  if (::getppid() != parent) ::_exit(1);
   sigset_t blocked = mask;
   ::sigaddset(&blocked, SIGTERM);
   ::sigprocmask(SIG_SETMASK, &blocked, nullptr);
-  ::dup2(notices.ends[1], hydra ? STDOUT_FILENO : STDERR_FILENO);
+  ::dup2(notices.writing(), hydra ? STDOUT_FILENO : STDERR_FILENO);
   // Hydra reads its input for rank 0, which a process outside of the terminal's foreground group must not do.
   if (hydra && ::isatty(STDIN_FILENO) != 0) ::dup2(::open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
-  ::execvp(words[0], words.data());
-  const int error = errno;
-  if (::write(failure.ends[1], &error, sizeof error) < 0) ::_exit(2);
-  ::_exit(1);
 }
 
 void write_whole(int to, std::string_view text) {
@@ -169,9 +141,6 @@ MpirunEnd attend(pid_t mpirun, bool hydra, int signals, int errors) {
 }  // namespace
 
 MpirunEnd run_mpirun(const std::vector<std::string>& words) {
-  std::vector<char*> argv;
-  for (const std::string& word : words) argv.push_back(const_cast<char*>(word.c_str()));
-  argv.push_back(nullptr);
   sigset_t passed_on;
   ::sigemptyset(&passed_on);
   ::sigaddset(&passed_on, SIGCHLD);
@@ -183,16 +152,11 @@ MpirunEnd run_mpirun(const std::vector<std::string>& words) {
   const int signals = ::signalfd(-1, &passed_on, SFD_CLOEXEC);
   const bool hydra = launches_with_hydra();
   Pipe errors;
-  Pipe failure;
-  const pid_t parent = ::getpid();
-  const pid_t mpirun = ::fork();
-  if (mpirun == 0) become_mpirun(argv, parent, mask, hydra, errors, failure);
+  // Hydra only passes other signals on, and would wait for ranks that are stuck or stopped.
+  const Subprocess launcher{words.front(), words, own_variables(), hydra ? SIGKILL : kEndsMpirun};
+  const pid_t mpirun = launcher.start([&] { prepare_mpirun(mask, hydra, errors); });
   errors.close_writing();
-  failure.close_writing();
-  int error = mpirun < 0 ? errno : 0;
-  if (mpirun > 0 && ::read(failure.ends[0], &error, sizeof error) > 0) ::waitpid(mpirun, nullptr, 0);
-  if (error != 0) throw std::runtime_error(std::strerror(error));
-  MpirunEnd end = attend(mpirun, hydra, signals, errors.ends[0]);
+  MpirunEnd end = attend(mpirun, hydra, signals, errors.reading());
   ::close(signals);
   return end;
 }

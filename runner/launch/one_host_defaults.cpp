@@ -14,6 +14,7 @@
 #include <system_error>
 #include <vector>
 
+#include "core/process/subprocess.hpp"
 #include "runner/launch/mpi_launcher.hpp"
 
 namespace prl {
@@ -81,10 +82,7 @@ bool parameter_allows_defaults(std::string_view parameter) {
 }
 
 bool has_variable(std::initializer_list<std::string_view> starts) {
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    if (starts_with_any(*variable, starts)) return true;
-  }
-  return false;
+  return std::ranges::any_of(own_variables(), [starts](const auto& variable) { return starts_with_any(variable, starts); });
 }
 
 std::vector<std::filesystem::path> open_mpi_parameter_files(const std::filesystem::path& system) {
@@ -101,9 +99,9 @@ std::vector<std::filesystem::path> folders_of_prte(const std::filesystem::path& 
 // The parameters of the environment and of all files, as NAME=VALUE.
 std::vector<std::string> given_parameters(const std::filesystem::path& system) {
   std::vector<std::string> parameters;
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    if (!starts_with_any(*variable, {"OMPI_MCA_", "PRTE_MCA_"})) continue;
-    parameters.emplace_back(std::string_view(*variable).substr(std::string_view("OMPI_MCA_").size()));
+  for (const std::string& variable : own_variables()) {
+    if (!starts_with_any(variable, {"OMPI_MCA_", "PRTE_MCA_"})) continue;
+    parameters.push_back(variable.substr(std::string_view("OMPI_MCA_").size()));
   }
   std::vector<std::filesystem::path> files = open_mpi_parameter_files(system);
   for (const std::filesystem::path& folder : folders_of_prte(system)) files.push_back(folder / "prte-mca-params.conf");

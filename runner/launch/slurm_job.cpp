@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "core/process/subprocess.hpp"
 #include "runner/process/processor_level.hpp"
 
 namespace prl {
@@ -36,9 +37,7 @@ bool describes_a_task(const std::string& name) {
 
 void leave_interactive_step() {
   if (!typed_into_srun_shell()) return;
-  std::vector<std::string> variables;
-  for (char** variable = environ; *variable != nullptr; ++variable) variables.emplace_back(*variable);
-  for (const std::string& variable : variables) {
+  for (const std::string& variable : own_variables()) {
     const std::string name = variable.substr(0, variable.find('='));
     if (describes_a_task(name)) ::unsetenv(name.c_str());
   }
@@ -56,15 +55,13 @@ void shelter_mpi_daemons() {
   ::setenv("PRTE_MCA_prte_launch_agent", (agent + " prted").c_str(), 0);
 }
 
-void hand_over_to_mpi_daemon(std::vector<std::string> arguments) {
+void hand_over_to_mpi_daemon(const std::vector<std::string>& arguments) {
   if (arguments.size() < 2 || arguments.front() != kDaemonCommand) return;
   sigset_t blocked;
   ::sigemptyset(&blocked);
   ::sigaddset(&blocked, SIGTERM);
   ::sigprocmask(SIG_BLOCK, &blocked, nullptr);
-  std::vector<char*> words(arguments.size() + 1);
-  std::ranges::transform(arguments, words.begin(), [](std::string& word) { return word.data(); });
-  ::execvp(words[1], &words[1]);
+  replace_process(std::span(arguments).subspan(1));
   throw std::system_error(errno, std::generic_category(), "cannot start Open MPI's daemon " + arguments[1]);
 }
 

@@ -16,6 +16,6 @@ void shelter_mpi_daemons();
 
 // Replaces this process by the daemon, with SIGTERM blocked, if `arguments` are those of such a start.
 // Throws std::system_error.
-void hand_over_to_mpi_daemon(std::vector<std::string> arguments);
+void hand_over_to_mpi_daemon(const std::vector<std::string>& arguments);
 
 }  // namespace prl

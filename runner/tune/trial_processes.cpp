@@ -1,18 +1,17 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <csignal>
 #include <cstring>
 #include <fstream>
 #include <stdexcept>
 #include <string_view>
 
+#include "core/process/subprocess.hpp"
 #include "parallel/host/process_watch.hpp"
 #include "parallel/host/topology.hpp"
 #include "parallel/transport/communication.hpp"
@@ -33,12 +32,10 @@ bool is_of_launcher(std::string_view variable) {
                      [variable](std::string_view prefix) { return variable.substr(0, prefix.size()) == prefix; });
 }
 
-std::vector<char*> environment_of_trial(std::string& place) {
-  std::vector<char*> variables = {place.data()};
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    if (!is_of_launcher(*variable)) variables.push_back(*variable);
-  }
-  variables.push_back(nullptr);
+std::vector<std::string> variables_of_trial(int worker, int workers) {
+  std::vector<std::string> variables = own_variables();
+  std::erase_if(variables, is_of_launcher);
+  variables.insert(variables.begin(), variable_of_trial(worker, workers));
   return variables;
 }
 
@@ -63,17 +60,11 @@ std::string describe_end(int wait_status, const std::filesystem::path& log) {
   return error.empty() ? fmt::format("it ended with exit status {}", WEXITSTATUS(wait_status)) : error;
 }
 
-// In the child: only calls that a forked process may make.
-[[noreturn]] void become_trial(const char* program, const char* log, char* const* arguments, char* const* variables,
-                               pid_t parent) {
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent) _exit(1);  // the parent ended before the line above
-  const int descriptor = open(log, O_WRONLY | O_CREAT | O_TRUNC, 0644);
+void send_output_to(const std::filesystem::path& log) {
+  const int descriptor = open(log.c_str(), O_WRONLY | O_CREAT | O_TRUNC, 0644);
   if (descriptor < 0) _exit(1);
   dup2(descriptor, STDOUT_FILENO);
   dup2(descriptor, STDERR_FILENO);
-  execve(program, arguments, variables);
-  _exit(1);
 }
 
 }  // namespace
@@ -106,28 +97,20 @@ std::optional<int> TrialProcesses::free_worker() const {
 }
 
 void TrialProcesses::start(int worker, const TrialJob& job) {
-  std::vector<std::string> words = {"prl"};
-  words.insert(words.end(), job.arguments.begin(), job.arguments.end());
-  std::vector<char*> arguments;
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-  std::string place = variable_of_trial(worker, workers());
-  const std::vector<char*> variables = environment_of_trial(place);
-  const pid_t parent = getpid();
-  const pid_t pid = fork();
-  if (pid == 0) {
-    if (share_cores_) keep_to_core_share(worker, workers());
-    become_trial(program_.c_str(), job.log.c_str(), arguments.data(), variables.data(), parent);
-  }
-  if (pid < 0) {
-    const int error = errno;
-
+  Subprocess trial{program_, job.arguments, variables_of_trial(worker, workers()), SIGKILL};
+  trial.words.insert(trial.words.begin(), "prl");
+  try {
+    const pid_t pid = trial.start([&] {
+      if (share_cores_) keep_to_core_share(worker, workers());
+      send_output_to(job.log);
+    });
+    slots_[static_cast<std::size_t>(worker)] = {pid, watch_process(pid), job.log};
+  } catch (const std::system_error& error) {
     throw std::runtime_error(
         fmt::format("a trial could not be started: {}; use fewer --workers, or raise the limit on processes or open "
                     "files (ulimit -u, ulimit -n), then give --resume",
-                    std::strerror(error)));
+                    error.what()));
   }
-  slots_[static_cast<std::size_t>(worker)] = {pid, watch_process(pid), job.log};
 }
 
 std::vector<TrialEnd> TrialProcesses::reap() {
