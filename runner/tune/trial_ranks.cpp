@@ -3,7 +3,7 @@
 #include <thread>
 
 #include "parallel/transport/communication.hpp"
-#include "parallel/transport/mpi/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_channel.hpp"
 #include "runner/tune/trial_places.hpp"
 
 namespace prl {
@@ -17,30 +17,11 @@ constexpr double kPatienceSeconds = 0.4;
 
 void pause() { std::this_thread::sleep_for(std::chrono::duration<double>(kPollSeconds)); }
 
-void send_text(const MpiSession& session, int to, TrialTag tag, const std::string& text) {
-  check_mpi(MPI_Send(text.data(), static_cast<int>(text.size()), MPI_BYTE, to, tag, session.communicator()),
-            "send a trial");
-}
+using TextChannel = MpiChannel<char>;
 
-struct Message {
-  int from = 0;
-  int tag = 0;
-  std::string text;
-};
-
-// A message from `from`, or MPI_ANY_SOURCE, that has arrived.
-std::optional<Message> arrived(const MpiSession& session, int from) {
-  int there = 0;
-  MPI_Status status;
-  check_mpi(MPI_Iprobe(from, MPI_ANY_TAG, session.communicator(), &there, &status), "look for a trial");
-  if (there == 0) return std::nullopt;
-  int size = 0;
-  check_mpi(MPI_Get_count(&status, MPI_BYTE, &size), "look for a trial");
-  Message message{status.MPI_SOURCE, status.MPI_TAG, std::string(static_cast<std::size_t>(size), '\0')};
-  check_mpi(MPI_Recv(message.text.data(), size, MPI_BYTE, message.from, message.tag, session.communicator(),
-                     MPI_STATUS_IGNORE),
-            "receive a trial");
-  return message;
+std::string take_text(const TextChannel& channel, int from) {
+  const std::vector<char> text = channel.take_all(from);
+  return {text.begin(), text.end()};
 }
 
 std::string as_text(const TrialJob& job) {
@@ -65,9 +46,7 @@ TrialRanks::TrialRanks(MpiSession& session)
     : session_(session), own_(1, false, kPatienceSeconds), busy_(static_cast<std::size_t>(session.size())) {}
 
 TrialRanks::~TrialRanks() {
-  for (int rank = 1; rank < session_.size(); ++rank) {
-    MPI_Send(nullptr, 0, MPI_BYTE, rank, kLeaveTag, session_.communicator());
-  }
+  for (int rank = 1; rank < session_.size(); ++rank) TextChannel(session_, kLeaveTag).send(rank, {});
 }
 
 std::optional<int> TrialRanks::free_worker() const {
@@ -80,16 +59,17 @@ std::optional<int> TrialRanks::free_worker() const {
 void TrialRanks::start(int worker, const TrialJob& job) {
   if (worker == 0) return own_.start(0, job);
   busy_[static_cast<std::size_t>(worker)] = true;
-  send_text(session_, worker, kJobTag, as_text(job));
+  TextChannel(session_, kJobTag).send(worker, as_text(job));
 }
 
 std::vector<TrialEnd> TrialRanks::await(double seconds) {
+  const TextChannel answers(session_, kEndTag);
   const double deadline = monotonic_seconds() + seconds;
   while (true) {
     std::vector<TrialEnd> ends = own_.await(0.0);
-    while (const std::optional<Message> message = arrived(session_, MPI_ANY_SOURCE)) {
-      busy_[static_cast<std::size_t>(message->from)] = false;
-      ends.push_back({message->from, message->text});
+    while (const std::optional<int> rank = answers.probe()) {
+      busy_[static_cast<std::size_t>(*rank)] = false;
+      ends.push_back({*rank, take_text(answers, *rank)});
     }
     if (!ends.empty() || !some_run() || monotonic_seconds() >= deadline) return ends;
     pause();
@@ -102,33 +82,42 @@ bool TrialRanks::some_run() const {
 
 void TrialRanks::stop() {
   for (int rank = 1; rank < session_.size(); ++rank) {
-    if (busy_[static_cast<std::size_t>(rank)]) send_text(session_, rank, kJobTag, "");
+    if (busy_[static_cast<std::size_t>(rank)]) TextChannel(session_, kJobTag).send(rank, {});
   }
   own_.stop();
   while (some_run()) await(kPollSeconds);
 }
 
 void serve_trials(MpiSession& session) {
+  const TextChannel jobs(session, kJobTag);
+  const TextChannel leaving(session, kLeaveTag);
   TrialProcesses own(1, false, kPatienceSeconds);
   bool busy = false;
-  while (true) {
-    if (const std::optional<Message> message = arrived(session, 0)) {
-      if (message->tag == kLeaveTag) return;
-      if (!message->text.empty()) {
-        own.start(0, job_from(message->text));
+  // The rank does not wait for its answer to leave, since rank 0 may be sending it a stop at the same time.
+  std::string answer;
+  MPI_Request answering = MPI_REQUEST_NULL;
+  const auto end_trial = [&](const std::string& error) {
+    await_request(session, answering);
+    busy = false;
+    answer = error;
+    answering = TextChannel(session, kEndTag).start_send(0, answer);
+  };
+  // Jobs come first, so that none that was sent before the last message stays unreceived.
+  while (!leaving.probe(0) || jobs.probe(0)) {
+    if (jobs.probe(0)) {
+      if (const std::string job = take_text(jobs, 0); !job.empty()) {
+        own.start(0, job_from(job));
         busy = true;
       } else if (busy) {
         own.stop();
-        busy = false;
-        send_text(session, 0, kEndTag, "it was stopped");
+        end_trial("it was stopped");
       }
     }
-    for (const TrialEnd& end : own.await(busy ? kPollSeconds : 0.0)) {
-      busy = false;
-      send_text(session, 0, kEndTag, end.error);
-    }
+    for (const TrialEnd& end : own.await(busy ? kPollSeconds : 0.0)) end_trial(end.error);
     if (!busy) pause();
   }
+  leaving.take_all(0);
+  await_request(session, answering);
 }
 
 }  // namespace prl

@@ -11,13 +11,14 @@
 #include <optional>
 #include <span>
 #include <type_traits>
+#include <vector>
 
 #include "parallel/transport/mpi/mpi_error.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
 
 namespace prl {
 
-// Also true of MPI_REQUEST_NULL, which a finished request becomes.
+// A finished request becomes MPI_REQUEST_NULL, which also counts as finished.
 inline bool is_finished(MPI_Request& request, MPI_Status* status = MPI_STATUS_IGNORE) {
   int finished = 0;
   check_mpi(MPI_Test(&request, &finished, status), "finish a message");
@@ -54,6 +55,15 @@ class MpiChannel {
     return value;
   }
 
+  // Receives a message of any length that probe() has found.
+  std::vector<Value> take_all(int from) const {
+    MPI_Status status;
+    check_mpi(MPI_Probe(from, tag_, session_.communicator(), &status), "look for a message");
+    std::vector<Value> values(count_of(status));
+    receive(from, values);
+    return values;
+  }
+
   // Sends a copy of one value and returns at once, also if `to` is this rank. It must not be the rank's last use of MPI.
   void post(int to, const Value& value) const {
     post_without_waking(to, value);
@@ -86,12 +96,10 @@ class MpiChannel {
     MPI_Status status;
     await_request(session_, request, &status);
     session_.ring(from);
-    int bytes = 0;
-    check_mpi(MPI_Get_count(&status, MPI_BYTE, &bytes), "receive a message");
-    return static_cast<std::size_t>(bytes) / sizeof(Value);
+    return count_of(status);
   }
 
-  // These two wake nobody. `values` must stay until the request is finished.
+  // start_send() and start_receive() wake nobody. `values` must stay until the request is finished.
   MPI_Request start_send(int to, std::span<const Value> values) const {
     MPI_Request request = MPI_REQUEST_NULL;
     const auto bytes = static_cast<int>(values.size_bytes());
@@ -112,6 +120,12 @@ class MpiChannel {
     Value value{};
     MPI_Request request = MPI_REQUEST_NULL;
   };
+
+  static std::size_t count_of(const MPI_Status& status) {
+    int bytes = 0;
+    check_mpi(MPI_Get_count(&status, MPI_BYTE, &bytes), "receive a message");
+    return static_cast<std::size_t>(bytes) / sizeof(Value);
+  }
 
   const MpiSession& session_;
   int tag_;
