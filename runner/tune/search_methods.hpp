@@ -1,8 +1,6 @@
 // The methods of --search.
 #pragma once
 
-#include <algorithm>
-#include <limits>
 #include <map>
 #include <set>
 #include <vector>
@@ -11,76 +9,26 @@
 
 namespace prl {
 
-// Random search: every trial draws its setting and is run to its end, whatever became of the others.
+// Random search and grid search: every trial has its setting from the start, and is run to its end whatever became of the
+// others. A random search draws the settings. A grid runs every combination of the choices once, the last dimension
+// fastest, and at most plan.trials of them.
 //
 // Source: Bergstra, Bengio, "Random search for hyper-parameter optimization" (JMLR 13, 2012). No deviation.
 
-class RandomSearch final : public Search {
+// The size of a grid, whose space has only choices.
+int combinations_of(const SettingSpace& space);
+
+class IndependentTrials final : public Search {
  public:
-  explicit RandomSearch(const SearchPlan& plan) : plan_(plan) {}
+  explicit IndependentTrials(SearchPlan plan);
 
-  std::optional<Trial> next() override {
-    while (done_before_.contains(next_)) ++next_;
-    if (next_ >= plan_.trials) return std::nullopt;
-    const int number = next_++;
-    return Trial{number, 0, plan_.rounds, draw_setting(plan_.space, plan_.seed, number)};
-  }
-
+  std::optional<Trial> next() override;
   void report(const Trial&, std::optional<double>) override {}
-
   // A failed one is tried again.
-  void restore(const Trial& trial, std::optional<double> objective) override {
-    if (objective) done_before_.insert(trial.number);
-  }
+  void restore(const Trial& trial, std::optional<double> objective) override;
 
  private:
   SearchPlan plan_;
-  int next_ = 0;
-  std::set<int> done_before_;
-};
-
-// Every combination of the choices once, the last dimension fastest: several models at once, where the choices are of
-// rules, environments or seeds.
-
-class GridSearch final : public Search {
- public:
-  // The space has choices only. At most plan.trials combinations are run.
-  explicit GridSearch(const SearchPlan& plan) : plan_(plan), trials_(std::min(plan.trials, combinations(plan.space))) {}
-
-  static int combinations(const SettingSpace& space) {
-    double count = 1.0;
-    for (const Dimension& dimension : space) count *= static_cast<double>(dimension.values.size());
-    return static_cast<int>(std::min(count, static_cast<double>(std::numeric_limits<int>::max())));
-  }
-
-  std::optional<Trial> next() override {
-    while (done_before_.contains(next_)) ++next_;
-    if (next_ >= trials_) return std::nullopt;
-    const int number = next_++;
-    return Trial{number, 0, plan_.rounds, setting_of(number)};
-  }
-
-  void report(const Trial&, std::optional<double>) override {}
-
-  // A failed one is tried again.
-  void restore(const Trial& trial, std::optional<double> objective) override {
-    if (objective) done_before_.insert(trial.number);
-  }
-
- private:
-  TrialSetting setting_of(int number) const {
-    TrialSetting setting(plan_.space.size());
-    auto left = static_cast<std::size_t>(number);
-    for (std::size_t d = plan_.space.size(); d-- > 0;) {
-      const std::vector<std::string>& values = plan_.space[d].values;
-      setting[d] = values[left % values.size()];
-      left /= values.size();
-    }
-    return setting;
-  }
-
-  SearchPlan plan_;
-  int trials_;
   int next_ = 0;
   std::set<int> done_before_;
 };
@@ -158,7 +106,7 @@ class Population final : public Search {
 
   int stages() const { return static_cast<int>((plan_.rounds + plan_.first_rounds - 1) / plan_.first_rounds); }
   bool may_go_on(const Member& member) const;
-  // Of member `m`, the last stage that it ended well before `stage`; none if there is none.
+  // The last stage that member `m` ended well before `stage`; none if there is none.
   std::optional<int> last_good_stage(int m, int stage) const;
   // The stage that member `m` is compared by when one goes on to `stage`; none if it has ended none.
   const Stage* compared_stage(int m, int stage) const;

@@ -96,6 +96,11 @@ TrialSetting saved_setting(const SettingSpace& space, TrialSetting setting) {
   return setting;
 }
 
+Json parent_json(const Trial& trial) {
+  if (!trial.parent) return nullptr;
+  return {{"trial", trial.parent->number}, {"stage", trial.parent->stage}};
+}
+
 [[noreturn]] void refuse_users_file(const fs::path& path) {
   throw UsageError(fmt::format("{} is not prl's and would be lost: move it, or give another --output", path.string()));
 }
@@ -155,24 +160,12 @@ std::vector<TrialResult> StudyFolder::results() const {
 }
 
 void StudyFolder::save(const TrialResult& result, const SettingSpace& space) const {
-  const Trial& trial = result.trial;
-  const Json json = {{"schema_version", kSchemaVersion},
-                     {"kind", "trial"},
-                     {"trial", trial.number},
-                     {"stage", trial.stage},
-                     {"rounds", trial.rounds},
-                     {"start", name_of(result.start)},
-                     {"after", trial.after ? Json(*trial.after) : Json(nullptr)},
-                     {"parent", parent_json(trial)},
-                     {"setting", saved_setting(space, trial.setting)},
-                     {"parameters", setting_json(space, trial.setting)},
-                     {"objective", result.objective ? Json(*result.objective) : Json(nullptr)},
-                     {"error", result.error},
-                     {"steps", result.steps},
-                     {"steps_before", result.steps_before},
-                     {"worker", result.worker},
-                     {"seconds", {{"started", result.started_seconds}, {"ended", result.ended_seconds}}}};
-  write_file_atomically(file_of(trial, ".json"), text_of(json));
+  Json json = {{"schema_version", kSchemaVersion}, {"kind", "trial"}};
+  json.update(result_json(result, space));
+  json["setting"] = saved_setting(space, result.trial.setting);
+  json["worker"] = result.worker;
+  json["seconds"] = {{"started", result.started_seconds}, {"ended", result.ended_seconds}};
+  write_file_atomically(file_of(result.trial, ".json"), text_of(json));
 }
 
 void StudyFolder::redact_log(const Trial& trial, const std::vector<std::string>& words) const {
@@ -207,9 +200,18 @@ std::string name_of(TrialStart start) {
   return start == TrialStart::kCheckpoint ? "checkpoint" : "policy";
 }
 
-Json parent_json(const Trial& trial) {
-  if (!trial.parent) return nullptr;
-  return {{"trial", trial.parent->number}, {"stage", trial.parent->stage}};
+Json result_json(const TrialResult& result, const SettingSpace& space) {
+  return {{"trial", result.trial.number},
+          {"stage", result.trial.stage},
+          {"rounds", result.trial.rounds},
+          {"start", name_of(result.start)},
+          {"after", result.trial.after ? Json(*result.trial.after) : Json(nullptr)},
+          {"parent", parent_json(result.trial)},
+          {"parameters", setting_json(space, result.trial.setting)},
+          {"objective", result.objective ? Json(*result.objective) : Json(nullptr)},
+          {"error", result.error},
+          {"steps", result.steps},
+          {"steps_before", result.steps_before}};
 }
 
 Json setting_json(const SettingSpace& space, const TrialSetting& setting) {

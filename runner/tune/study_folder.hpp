@@ -68,8 +68,8 @@ void restore_choices(const SettingSpace& space, TrialSetting& setting);
 
 std::string name_of(TrialStart start);
 
-// {"trial": 3, "stage": 1} or null.
-Json parent_json(const Trial& trial);
+// The fields of a result that its own file and the study's record share.
+Json result_json(const TrialResult& result, const SettingSpace& space);
 
 // {"learning_rate": 0.001}: numbers as numbers.
 Json setting_json(const SettingSpace& space, const TrialSetting& setting);

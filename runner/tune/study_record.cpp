@@ -29,20 +29,6 @@ Json space_json(const SettingSpace& space) {
   return json;
 }
 
-Json result_json(const Study& study, const TrialResult& result) {
-  return {{"trial", result.trial.number},
-          {"stage", result.trial.stage},
-          {"rounds", result.trial.rounds},
-          {"start", name_of(result.start)},
-          {"after", result.trial.after ? Json(*result.trial.after) : Json(nullptr)},
-          {"parent", parent_json(result.trial)},
-          {"parameters", setting_json(study.plan.space, result.trial.setting)},
-          {"objective", optional_json(result.objective)},
-          {"error", result.error},
-          {"steps", result.steps},
-          {"steps_before", result.steps_before}};
-}
-
 // The first result, in the order in which they ended, that reached the target, and what the study had cost by then.
 Json target_json(const Study& study, std::vector<TrialResult> results) {
   std::sort(results.begin(), results.end(),
@@ -135,10 +121,10 @@ Json study_json(const std::string& command, const Study& study, const std::strin
                     {"saved_steps", saved_steps(study, results)}};
   json["seconds"] = {{"total", outcome.seconds}, {"workers", outcome.worker_seconds}};
   json["steps_per_second"] = outcome.seconds > 0.0 ? static_cast<double>(outcome.steps) / outcome.seconds : 0.0;
-  json["best"] = best != nullptr ? result_json(study, *best) : Json(nullptr);
+  json["best"] = best != nullptr ? result_json(*best, plan.space) : Json(nullptr);
   json["reached"] = study.target ? target_json(study, results) : Json(nullptr);
   json["results"] = Json::array();
-  for (const TrialResult& result : results) json["results"].push_back(result_json(study, result));
+  for (const TrialResult& result : results) json["results"].push_back(result_json(result, plan.space));
   json["interrupted"] = outcome.interrupted;
   return json;
 }

@@ -94,9 +94,6 @@ class StudyProgress {
 };
 
 void check(const TuneOptions& options) {
-  const auto require = [](bool holds, const std::string& message) {
-    if (!holds) throw UsageError(message);
-  };
   const int trials = options.trials.value_or(kTrials);
   require(trials >= 1 && trials <= kMostTrials,
           fmt::format("--trials is {}: give a whole number from 1 to {}", trials, kMostTrials));
@@ -118,7 +115,7 @@ void check(const TuneOptions& options) {
 
 // Every combination, unless fewer are asked for.
 int trials_of_grid(const TuneOptions& options, const SettingSpace& space) {
-  const int combinations = GridSearch::combinations(space);
+  const int combinations = combinations_of(space);
   if (!options.trials && combinations > kMostTrials) {
     throw UsageError(
         fmt::format("--search grid has more than {} combinations: give fewer values, or the --trials that "

@@ -75,7 +75,7 @@ TEST_CASE("settings follow their laws") {
 }
 
 TEST_CASE("a trial's setting depends on the study's seed and its number alone") {
-  RandomSearch search(plan_of(SearchKind::kRandom, 4, 10, 1));
+  IndependentTrials search(plan_of(SearchKind::kRandom, 4, 10, 1));
   std::vector<TrialSetting> settings;
   while (const std::optional<Trial> trial = search.next()) settings.push_back(trial->setting);
   REQUIRE(settings.size() == 4);
@@ -89,7 +89,7 @@ TEST_CASE("a trial's setting depends on the study's seed and its number alone") 
 }
 
 TEST_CASE("a random search that is resumed runs what is missing or has failed") {
-  RandomSearch search(plan_of(SearchKind::kRandom, 5, 10, 1));
+  IndependentTrials search(plan_of(SearchKind::kRandom, 5, 10, 1));
   search.restore({0, 0}, 1.0);
   search.restore({1, 0}, std::nullopt);
   search.restore({3, 0}, 1.0);
@@ -100,7 +100,7 @@ TEST_CASE("a grid has every combination once") {
   SearchPlan plan = plan_of(SearchKind::kGrid, 100, 10, 1);
   plan.space = {{"--algorithm", SpaceLaw::kChoice, 0.0, 1.0, {"a2c", "ppo"}},
                 {"--seed", SpaceLaw::kChoice, 0.0, 1.0, {"1", "2", "3"}}};
-  GridSearch search(plan);
+  IndependentTrials search(plan);
   search.restore({1, 0}, 0.0);
   std::vector<TrialSetting> settings;
   while (const std::optional<Trial> trial = search.next()) settings.push_back(trial->setting);
