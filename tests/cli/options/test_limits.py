@@ -50,5 +50,5 @@ def test_the_weights_of_round_robin_actors_count_towards_the_memory(tmp_path):
     mode = ["--workers", "2", "--schedule", "async", "--order", "round-robin", "--queue-depth", "100k"]
     small_rollouts = ["--envs", "2", "--steps-per-round", "2", "--rounds", "1"]
     outcome = refusal(tmp_path, "train", "--algorithm", "a2c", "--hidden", "4096,4096", *mode, *small_rollouts)
-    assert outcome.returncode != 0
+    assert outcome.returncode == 2
     assert "--queue-depth" in outcome.stderr
