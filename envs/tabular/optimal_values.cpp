@@ -44,12 +44,6 @@ double right_side(const TransitionTable& table, double gamma, int subsets, int s
 
 }  // namespace
 
-double bellman_right_side(const TransitionTable& table, double gamma, int subsets, std::span<const double> q, int state,
-                          int action) {
-  return right_side(table, gamma, subsets, state, action,
-                    [&](int next, int subset) { return best_of(table, subsets, q, next, subset); });
-}
-
 OptimalValues optimal_values(const TransitionTable& table, double gamma, int subsets, double residual) {
   check_setting(table, gamma, subsets);
   OptimalValues values;

@@ -31,10 +31,6 @@ struct OptimalValues {
 // outside [0, 1) or subsets that do not divide the actions, std::runtime_error if rounding keeps the residual up.
 OptimalValues optimal_values(const TransitionTable& table, double gamma, int subsets = 1, double residual = 1e-12);
 
-// The right side T Q of the equation for one pair.
-double bellman_right_side(const TransitionTable& table, double gamma, int subsets, std::span<const double> q, int state,
-                          int action);
-
 // Which pairs (s, a) an episode can meet: s can be reached from a start state without the episode ending. [states, actions]
 std::vector<std::uint8_t> reachable_pairs(const TransitionTable& table);
 

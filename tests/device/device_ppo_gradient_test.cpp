@@ -22,6 +22,7 @@
 #include "tests/support/catch2.hpp"
 #include "tests/support/relative_distance.hpp"
 #include "tests/support/small_run.hpp"
+#include "tests/support/whole_ppo_loss.hpp"
 
 namespace {
 

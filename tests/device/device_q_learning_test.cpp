@@ -11,6 +11,7 @@
 #include "envs/tabular/optimal_values.hpp"
 #include "envs/tabular/random_mdp.hpp"
 #include "envs/tabular/registry.hpp"
+#include "tests/support/bellman_equation.hpp"
 #include "tests/support/catch2.hpp"
 
 namespace {

@@ -8,6 +8,7 @@
 #include "envs/tabular/episode_returns.hpp"
 #include "envs/tabular/optimal_values.hpp"
 #include "envs/tabular/registry.hpp"
+#include "tests/support/bellman_equation.hpp"
 #include "tests/support/catch2.hpp"
 
 namespace {

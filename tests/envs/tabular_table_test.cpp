@@ -10,6 +10,7 @@
 #include "envs/tabular/random_mdp.hpp"
 #include "envs/tabular/registry.hpp"
 #include "envs/tabular/table_policy_values.hpp"
+#include "tests/support/bellman_equation.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/parallel_expectations.hpp"
 

@@ -10,6 +10,7 @@
 #include "core/numerics/random.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/double_policy.hpp"
+#include "tests/support/whole_ppo_loss.hpp"
 
 namespace {
 

@@ -9,6 +9,7 @@
 #include "core/numerics/random.hpp"
 #include "core/policies/action_distribution.hpp"
 #include "tests/support/catch2.hpp"
+#include "tests/support/whole_ppo_loss.hpp"
 
 namespace {
 

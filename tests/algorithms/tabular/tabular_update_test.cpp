@@ -8,6 +8,7 @@
 #include "algorithms/tabular/tabular_agent.hpp"
 #include "envs/tabular/optimal_values.hpp"
 #include "envs/tabular/registry.hpp"
+#include "tests/support/bellman_equation.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/parallel_expectations.hpp"
 
