@@ -13,10 +13,6 @@
 namespace prl {
 namespace {
 
-std::vector<std::string> saved_arguments_in(const Json& header, const char* key) {
-  return header.at("options").value(key, std::vector<std::string>());
-}
-
 // A file must not make prl run code that the user has not named.
 void require_named_code(const Json& header, const Settings& typed) {
   const Json& environment = header.at("settings").at("/environment");
@@ -24,7 +20,7 @@ void require_named_code(const Json& header, const Settings& typed) {
     throw UsageError(
         fmt::format("the checkpoint is of a Python environment, which runs only when you name it: give --env {}{}",
                     environment.dump(),
-                    arguments_to_repeat(kEnvironmentArgument, saved_arguments_in(header, "environment_arguments"))));
+                    arguments_to_repeat(kEnvironmentArgument, stored_arguments(header, "environment_arguments"))));
   }
   const Json module = header.at("settings").value("/network", Json());
   require(!module.is_null() || !typed.has("--network"),
@@ -107,8 +103,8 @@ Settings resumed_settings(const OptionList& options, const Json& header, const S
     stored.erase("--action-masks");
     stored.erase("--images");
   }
-  add_saved_arguments(kEnvironmentArgument, saved_arguments_in(header, "environment_arguments"), typed, stored);
-  add_saved_arguments(kNetworkArgument, saved_arguments_in(header, "network_arguments"), typed, stored);
+  add_saved_arguments(kEnvironmentArgument, stored_arguments(header, "environment_arguments"), typed, stored);
+  add_saved_arguments(kNetworkArgument, stored_arguments(header, "network_arguments"), typed, stored);
   return stored;
 }
 

@@ -46,8 +46,8 @@ const std::set<std::string> kOfParameters = {"/algorithm",
                                              "/hyperparameters/normalise_observations",
                                              "/hyperparameters/normalise_rewards"};
 
-Json joined_arguments(const Json& options, const char* key) {
-  const auto arguments = options.value(key, std::vector<std::string>());
+Json joined_arguments(const Json& header, const char* key) {
+  const std::vector<std::string> arguments = stored_arguments(header, key);
   return arguments.empty() ? Json() : Json(fmt::format("{}", fmt::join(arguments, " ")));
 }
 
@@ -57,8 +57,8 @@ Json header_with_options(RunConfiguration c) {
   const std::string agreement = name_of(mode.defining_options.empty() ? Agreement::kNone : c.agreement);
   Json header;
   store_options(options_of(c), configuration_json(c), mode, agreement, header);
-  header["settings"]["/env_arg"] = joined_arguments(header["options"], "environment_arguments");
-  header["settings"]["/network_arg"] = joined_arguments(header["options"], "network_arguments");
+  header["settings"]["/env_arg"] = joined_arguments(header, "environment_arguments");
+  header["settings"]["/network_arg"] = joined_arguments(header, "network_arguments");
   if (c.step_budget > 0) header["options"]["step_budget"] = c.step_budget;
   return header;
 }
@@ -89,10 +89,6 @@ bool may_differ(const std::string& name, CheckpointUse use, const RunConfigurati
   // A run of the CPU may go on with --device cuda, which has only autograd.
   if (name == "/hyperparameters/backpropagation" && c.network.device != Device::kCpu) return true;
   return !c.checkpoint.learner_from.empty() && (name == "/seed" || name.rfind("/hyperparameters/", 0) == 0);
-}
-
-std::vector<std::string> arguments_in(const Json& header, const char* key) {
-  return header.at("options").value(key, std::vector<std::string>());
 }
 
 // A secret or a folder may have changed, since the file does not hold it.
@@ -151,8 +147,8 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c)
     ignores_tau_ = header.value("ignores_tau", false);
     same_source = has_callable(settings.value("/environment", Json()), c.environment);
     same_module = has_callable(settings.value("/network", Json()), c.module.name);
-    const std::vector<std::string> of_environment = arguments_in(header, "environment_arguments");
-    const std::vector<std::string> of_module = arguments_in(header, "network_arguments");
+    const std::vector<std::string> of_environment = stored_arguments(header, "environment_arguments");
+    const std::vector<std::string> of_module = stored_arguments(header, "network_arguments");
     if (use == CheckpointUse::kResume && same_source) {
       require_text_arguments(kEnvironmentArgument, of_environment, c.environment_options.arguments);
       require_text_arguments(kNetworkArgument, of_module, c.module.arguments);

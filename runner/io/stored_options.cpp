@@ -78,4 +78,8 @@ Settings stored_settings(const OptionList& options, const Json& header) {
   return settings;
 }
 
+std::vector<std::string> stored_arguments(const Json& header, const char* key) {
+  return header.at("options").value(key, std::vector<std::string>());
+}
+
 }  // namespace prl

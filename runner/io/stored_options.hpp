@@ -20,4 +20,7 @@ void store_options(const OptionList& options, const Json& configuration, const M
 // The settings that the header has for those options. Throws nlohmann::json::exception.
 Settings stored_settings(const OptionList& options, const Json& header);
 
+// The KEY=VALUE arguments that the header has as "environment_arguments" or "network_arguments".
+std::vector<std::string> stored_arguments(const Json& header, const char* key);
+
 }  // namespace prl

@@ -6,38 +6,15 @@
 #include <utility>
 
 #include "core/process/interval_clock.hpp"
-#include "parallel/transport/mpi/mpi_error.hpp"
+#include "parallel/transport/mpi/mpi_collectives.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
 
 namespace prl {
 namespace {
 
-static_assert(std::is_trivially_copyable_v<ThreadTimes>, "crosses as bytes");
 
-constexpr const char* kGatherAccounts = "gather the time accounts";
 
 std::optional<std::vector<ThreadTimes>> gathered_accounts;
-
-// MPI's blocking calls spin, which would take the cores that rank 0's final evaluation needs.
-template <typename Start>
-void run_collective(const MpiSession& session, const Start& start) {
-  MPI_Request request = MPI_REQUEST_NULL;
-  check_mpi(start(&request), kGatherAccounts);
-  session.ring_host();
-  session.waiting().until([&request] {
-    int finished = 0;
-    check_mpi(MPI_Test(&request, &finished, MPI_STATUS_IGNORE), kGatherAccounts);
-    return finished != 0;
-  });
-}  // NOLINT(clang-analyzer-optin.mpi.MPI-Checker): it does not know that MPI_Test finishes a request
-
-template <typename Value>
-Value value_of_rank_0(const MpiSession& session, Value value) {
-  run_collective(session, [&](MPI_Request* request) {
-    return MPI_Ibcast(&value, sizeof(value), MPI_BYTE, 0, session.communicator(), request);
-  });
-  return value;
-}
 
 // By how much this host's monotonic clock is ahead of rank 0's. The fastest of a few messages has the least delay in it.
 double seconds_ahead_of_rank_0(const MpiSession& session) {
@@ -45,7 +22,7 @@ double seconds_ahead_of_rank_0(const MpiSession& session) {
   if (session.ranks_on_host() == session.size()) return 0.0;
   double least = std::numeric_limits<double>::infinity();
   for (int i = 0; i < kTries; ++i) {
-    run_collective(session, [&](MPI_Request* request) { return MPI_Ibarrier(session.communicator(), request); });
+    await_all_ranks(session);
     const double sent_at = value_of_rank_0(session, monotonic_seconds());
     least = std::min(least, monotonic_seconds() - sent_at);
   }
@@ -78,20 +55,11 @@ void gather_accounts(const MpiSession& session) {
   std::vector<ThreadTimes> threads = read_accounts(span_on_this_rank(session)).value_or(std::vector<ThreadTimes>());
   for (ThreadTimes& thread : threads) thread.rank = session.rank();
 
-  const auto bytes = static_cast<int>(threads.size() * sizeof(ThreadTimes));
-  std::vector<int> sizes(static_cast<std::size_t>(session.size()));
-  run_collective(session, [&](MPI_Request* request) {
-    return MPI_Igather(&bytes, 1, MPI_INT, sizes.data(), 1, MPI_INT, 0, session.communicator(), request);
-  });
-  std::vector<int> offsets = {0};
-  for (const int size : sizes) offsets.push_back(offsets.back() + size);
-  std::vector<ThreadTimes> all(static_cast<std::size_t>(offsets.back()) / sizeof(ThreadTimes));
-  run_collective(session, [&](MPI_Request* request) {
-    return MPI_Igatherv(threads.data(), bytes, MPI_BYTE, all.data(), sizes.data(), offsets.data(), MPI_BYTE, 0,
-                        session.communicator(), request);
-  });
+  const std::vector<std::vector<ThreadTimes>> by_rank = gather_on_rank_0<ThreadTimes>(session, threads);
   gathered_accounts.reset();
-  if (std::ranges::count(sizes, 0) == 0) gathered_accounts = std::move(all);
+  if (by_rank.empty() || std::ranges::any_of(by_rank, [](const auto& of_rank) { return of_rank.empty(); })) return;
+  std::vector<ThreadTimes>& all = gathered_accounts.emplace();
+  for (const std::vector<ThreadTimes>& of_rank : by_rank) all.insert(all.end(), of_rank.begin(), of_rank.end());
 }
 
 std::optional<std::vector<ThreadTimes>> take_gathered_accounts() {

@@ -4,8 +4,7 @@
 
 #include <algorithm>
 
-#include "parallel/transport/mpi/mpi_error.hpp"
-#include "parallel/transport/mpi/mpi_session.hpp"
+#include "parallel/transport/mpi/mpi_collectives.hpp"
 #include "runner/io/trace_file.hpp"
 
 namespace prl {
@@ -40,15 +39,10 @@ void write_trace(const MpiSession& session) {
   const double now = session.ranks_on_host() == session.size() ? 0.0 : trace_seconds();
   for (TraceEvent& event : own.events)
     event = {event.begin - now, event.end - now, session.rank(), event.process, event.thread, event.activity};
-  const int bytes = static_cast<int>(own.events.size() * sizeof(TraceEvent));
-  std::vector<int> sizes(area(session.size(), 1));
-  check_mpi(MPI_Allgather(&bytes, 1, MPI_INT, sizes.data(), 1, MPI_INT, session.communicator()), kAction);
-  std::vector<int> offsets = {0};
-  for (const int size : sizes) offsets.push_back(offsets.back() + size);
-  Trace all{std::vector<TraceEvent>(area(offsets.back(), 1) / sizeof(TraceEvent))};
-  check_mpi(MPI_Gatherv(own.events.data(), bytes, MPI_BYTE, all.events.data(), sizes.data(), offsets.data(), MPI_BYTE,
-                        0, session.communicator()),
-            kAction);
+  Trace all;
+  for (const std::vector<TraceEvent>& events : gather_on_rank_0<TraceEvent>(session, own.events)) {
+    all.events.insert(all.events.end(), events.begin(), events.end());
+  }
   check_mpi(MPI_Reduce(&own.dropped, &all.dropped, 1, MPI_UINT64_T, MPI_SUM, 0, session.communicator()), kAction);
   if (session.rank() == 0) save(all);
 }

@@ -4,8 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "parallel/transport/mpi/mpi_error.hpp"
-#include "parallel/transport/mpi/mpi_session.hpp"
+#include "parallel/transport/mpi/mpi_collectives.hpp"
 
 namespace prl {
 
@@ -19,13 +18,12 @@ void gather_warnings(EnvironmentWarnings& warnings, const MpiSession& session, i
   for (std::size_t kind = 0; kind < kWarningKinds; ++kind) {
     warnings.text_of(static_cast<WarningKind>(kind)).copy(own[kind].data(), own[kind].size());
   }
-  std::vector<Texts> all(session.rank() == 0 ? static_cast<std::size_t>(session.size()) : 0);
-  check_mpi(MPI_Gather(&own, sizeof own, MPI_BYTE, all.data(), sizeof own, MPI_BYTE, 0, session.communicator()),
-            "gather the warnings");
+  const auto all = gather_on_rank_0<Texts>(session, {&own, 1});
   for (std::size_t rank = 1; rank < all.size(); ++rank) {
     warnings.set_quiet(static_cast<int>(rank) == first_actor);
     for (std::size_t kind = 0; kind < kWarningKinds; ++kind) {
-      if (all[rank][kind].front() != '\0') warnings.raise(static_cast<WarningKind>(kind), all[rank][kind].data());
+      const auto& text = all[rank].front()[kind];
+      if (text.front() != '\0') warnings.raise(static_cast<WarningKind>(kind), text.data());
     }
   }
 }
