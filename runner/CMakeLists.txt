@@ -16,7 +16,7 @@ prl_group(files io/*.cpp loop/curve_limit.cpp loop/diagnostics_log.cpp cli/tabul
   tabular/tabular_record.cpp tabular/tabular_validation.cpp)
 prl_group(options config/option*.cpp config/settings.cpp cli/command_line.cpp cli/configure*.cpp cli/*_options.cpp
   cli/train_request.cpp cli/resumed_settings.cpp program.cpp)
-prl_group(accounting loop/loss_split.cpp loop/timed_window.cpp launch/rank_accounts.cpp launch/run_accounting.cpp)
+prl_group(accounting loop/loss_split.cpp loop/accounting.cpp launch/run_accounting.cpp)
 # The synchronisation methods are instantiated there, and run in every round.
 set_source_files_properties(config/sync_methods.cpp PROPERTIES UNITY_GROUP trainers)
 # It changes with every commit.

@@ -2,12 +2,14 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <exception>
 #include <stdexcept>
@@ -16,12 +18,15 @@
 #include <vector>
 
 #include "core/process/error_text.hpp"
+#include "core/process/installed_file.hpp"
+#include "core/process/subprocess.hpp"
 #include "core/simulator.hpp"
+#include "envs/external/python_request.hpp"
 #include "parallel/transport/core_choice.hpp"
 #include "runner/cli/actor_command.hpp"
 #include "runner/cli/commands.hpp"
-#include "runner/cli/python_commands.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/config/spelling.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/io/machine.hpp"
 #include "runner/io/run_record.hpp"
@@ -29,10 +34,48 @@
 #include "runner/launch/mpi_launcher.hpp"
 #include "runner/launch/slurm_job.hpp"
 #include "runner/process/interrupt.hpp"
-#include "runner/tune/tune_command.hpp"
+#include "runner/process/processor_level.hpp"
 
 namespace prl {
 namespace {
+
+// The commands that python/prl/commands.py implements.
+struct PythonCommand {
+  const char* name;
+  const char* description;
+};
+
+constexpr std::array<PythonCommand, 8> kPythonCommands = {{
+    {"advise", "Find the fastest parallel mode for your problem on this machine."},
+    {"diagnose", "Find out why your own training script is slow."},
+    {"plot", "Draw learning curves of records, or the timeline of a trace."},
+    {"export", "Write a saved policy as safetensors."},
+    {"reproduce", "Run the suite's studies, or make the tables for your --env or --study."},
+    {"report", "Redraw a report, also as PDF and LaTeX, or compare several machines."},
+    {"difference", "Compare the verdicts and figures of two results folders."},
+    {"bench", "Run the benchmarks that a regular expression selects."},
+}};
+
+// Replaces this process by Python if `arguments` name such a command, or a --zoo file for it to read.
+// Throws std::runtime_error.
+void hand_over_to_python(const std::vector<std::string>& arguments) {
+  const auto named = [&](const PythonCommand& command) { return arguments.front() == command.name; };
+  const auto is_zoo = [](const std::string& word) {
+    return word.starts_with("--") && known_spelling(word.substr(0, word.find('=')), {"--zoo"}) == "--zoo";
+  };
+  if (arguments.empty()) return;
+  const bool trains = arguments.front() == "train" || arguments.front() == "profile";
+  if (trains ? std::ranges::none_of(arguments, is_zoo) : std::ranges::none_of(kPythonCommands, named)) return;
+  setenv("PRL_PROGRAM", general_program().c_str(), 1);
+  std::vector<std::string> words = {
+      own_python(), "-P", "-c",
+      "import sys; sys.path.insert(0, sys.argv.pop(1)); from prl.commands import main; main()",
+      installed_file("python/prl").parent_path().string()};
+  words.insert(words.end(), arguments.begin(), arguments.end());
+  replace_process(words);
+  throw std::runtime_error(fmt::format("prl {} needs Python 3.11, and {} cannot be started ({}): set PRL_PYTHON",
+                                       arguments.front(), words.front(), std::strerror(errno)));
+}
 
 // Uses of the suite that need the source tree, and so are targets of its Makefile.
 struct MakeTarget {

@@ -4,7 +4,7 @@
 #include <cstdio>
 #include <string>
 
-#include "benchmarks/gpu/cpu_rows.hpp"
+#include "benchmarks/gpu/rows.hpp"
 #include "device/platform/cuda_device.hpp"
 
 namespace prl::gpu {

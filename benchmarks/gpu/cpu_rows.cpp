@@ -1,4 +1,3 @@
-#include "benchmarks/gpu/cpu_rows.hpp"
 
 #include <sched.h>
 
@@ -13,6 +12,7 @@
 #include <thread>
 #include <vector>
 
+#include "benchmarks/gpu/rows.hpp"
 #include "core/numerics/aligned_buffer.hpp"
 #include "device/rollouts/rollout_network.hpp"
 

@@ -1,5 +1,5 @@
 // LibTorch's learner on the kernels' memory (algorithms/tensor/), checked and timed: gpu_learning [host]. With `host` the
-// processor takes the device's place. It also checks the learners of --device cuda (benchmarks/gpu/learner_rows.hpp),
+// processor takes the device's place. It also checks the learners of --device cuda (benchmarks/gpu/rows.hpp),
 // and only those where the kernels cannot run.
 //
 // Prints a document like gpu_kernels'; seconds are of the wall's clock, from the launch that collects a round to the last
@@ -14,9 +14,9 @@
 
 #include "algorithms/tensor/tensor_learner.hpp"
 #include "benchmarks/gpu/context.hpp"
-#include "benchmarks/gpu/learner_rows.hpp"
 #include "benchmarks/gpu/place.hpp"
 #include "benchmarks/gpu/report.hpp"
+#include "benchmarks/gpu/rows.hpp"
 #include "benchmarks/gpu/solving_time.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/platform/cuda_driver.hpp"

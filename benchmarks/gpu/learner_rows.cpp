@@ -1,4 +1,3 @@
-#include "benchmarks/gpu/learner_rows.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -8,6 +7,7 @@
 #include "algorithms/descriptor.hpp"
 #include "algorithms/networks/initialisation.hpp"
 #include "algorithms/tensor/staged_learner.hpp"
+#include "benchmarks/gpu/rows.hpp"
 #include "benchmarks/gpu/solving_time.hpp"
 #include "parallel/schedule/own_updates.hpp"
 

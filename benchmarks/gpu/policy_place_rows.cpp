@@ -1,9 +1,10 @@
-#include "benchmarks/gpu/policy_place_rows.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <string>
 #include <vector>
+
+#include "benchmarks/gpu/rows.hpp"
 
 namespace prl::gpu {
 namespace {

@@ -1,8 +1,8 @@
-#include "benchmarks/gpu/refusal_rows.hpp"
 
 #include <stdexcept>
 #include <string>
 
+#include "benchmarks/gpu/rows.hpp"
 #include "device/platform/cuda_device.hpp"
 
 namespace prl::gpu {

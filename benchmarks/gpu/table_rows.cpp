@@ -1,8 +1,8 @@
-#include "benchmarks/gpu/table_rows.hpp"
 
 #include <array>
 #include <numeric>
 
+#include "benchmarks/gpu/rows.hpp"
 #include "device/learning/table_training_run.hpp"
 #include "envs/tabular/optimal_values.hpp"
 #include "envs/tabular/random_mdp.hpp"

@@ -5,8 +5,7 @@
 #include <memory>
 
 #include "benchmarks/gpu/kernels/transfer_run.hpp"
-#include "benchmarks/gpu/table_rows.hpp"
-#include "benchmarks/gpu/training_rows.hpp"
+#include "benchmarks/gpu/rows.hpp"
 #include "envs/tabular/random_mdp.hpp"
 
 namespace prl::gpu {

@@ -1,9 +1,9 @@
-#include "benchmarks/gpu/training_rows.hpp"
 
 #include <algorithm>
 #include <string>
 #include <vector>
 
+#include "benchmarks/gpu/rows.hpp"
 #include "benchmarks/gpu/solving_time.hpp"
 #include "device/learning/ppo_training_run.hpp"
 #include "envs/registry.hpp"

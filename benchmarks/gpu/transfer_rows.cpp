@@ -1,10 +1,10 @@
-#include "benchmarks/gpu/transfer_rows.hpp"
 
 #include <cstddef>
 #include <string>
 #include <vector>
 
 #include "benchmarks/gpu/kernels/transfer_run.hpp"
+#include "benchmarks/gpu/rows.hpp"
 
 namespace prl::gpu {
 namespace {

@@ -1,4 +1,3 @@
-#include "benchmarks/gpu/wide_rollout_rows.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -6,6 +5,7 @@
 #include <vector>
 
 #include "benchmarks/gpu/kernels/rollout_replay.hpp"
+#include "benchmarks/gpu/rows.hpp"
 #include "device/networks/wide_forward.hpp"
 
 namespace prl::gpu {

@@ -15,11 +15,27 @@
 #include <cstdint>
 #include <span>
 
-#include "parallel/tabular/state_partition.hpp"
 #include "parallel/tabular/sweep_bins.hpp"
 #include "parallel/tabular/worker_team.hpp"
 
 namespace prl {
+
+// Which worker owns which states of a table, and with them the pairs (s, a): worker w of W those in
+// [w S / W, (w + 1) S / W) of S.
+class StatePartition {
+ public:
+  StatePartition(int states, int workers) : states_(states), workers_(workers) {}
+
+  int first_state(int worker) const { return static_cast<int>(static_cast<std::int64_t>(worker) * states_ / workers_); }
+  int owner_of(int state) const {
+    return static_cast<int>(((static_cast<std::int64_t>(state) + 1) * workers_ - 1) / states_);
+  }
+  int workers() const { return workers_; }
+
+ private:
+  int states_;
+  int workers_;
+};
 
 struct SweepPlan {
   int states = 1;

@@ -13,7 +13,6 @@
 #include "parallel/transport/communication.hpp"
 #include "runner/cli/commands.hpp"
 #include "runner/cli/replay_check.hpp"
-#include "runner/cli/return_decimals.hpp"
 #include "runner/cli/run_summary.hpp"
 #include "runner/config/keyword_arguments.hpp"
 #include "runner/config/module_choice.hpp"
@@ -45,7 +44,6 @@ struct EvaluateOptions {
 };
 
 constexpr int kMostWorkers = 4096;
-
 
 // By name and what a policy needs of it: policies of the same environment share its interpreters.
 using OpenEnvironments = std::map<std::tuple<std::string, int, bool, bool, std::string, std::string, std::string, int,

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "runner/cli/return_decimals.hpp"
+#include "runner/cli/run_summary.hpp"
 
 namespace prl {
 namespace {

@@ -5,9 +5,8 @@
 
 #include "core/policies/network_module.hpp"
 #include "envs/tabular/registry.hpp"
-#include "runner/cli/return_decimals.hpp"
 #include "runner/cli/table_advice.hpp"
-#include "runner/config/module_tensors.hpp"
+#include "runner/config/module_choice.hpp"
 #include "runner/io/redaction.hpp"
 #include "runner/io/run_record.hpp"
 #include "runner/io/saved_arguments.hpp"

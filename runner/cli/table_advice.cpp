@@ -9,7 +9,7 @@
 #include "envs/runtime/simulator_entry.hpp"
 #include "envs/tabular/episode_returns.hpp"
 #include "envs/tabular/registry.hpp"
-#include "runner/cli/return_decimals.hpp"
+#include "runner/cli/run_summary.hpp"
 
 namespace prl {
 

@@ -11,18 +11,30 @@
 #include <map>
 #include <string>
 
+#include "parallel/transport/mpi/mpi_collectives.hpp"
 #include "runner/io/atomic_file.hpp"
 
 namespace prl {
 namespace {
 
+// The most events that all ranks together may trace. With the waits between them, the file stays below 10 MB.
+constexpr std::size_t kMostTraceEvents = 50'000;
+
+struct Trace {
+  std::vector<TraceEvent> events;
+  std::uint64_t dropped = 0;
+};
+
 std::atomic<bool> trace_withheld = false;
+std::filesystem::path trace_path;
 
-}  // namespace
+Trace own_trace() {
+  const std::span<const TraceEvent> own = traced_events();
+  return {{own.begin(), own.end()}, dropped_trace_events()};
+}
 
-void withhold_trace() { trace_withheld.store(true); }
-
-void save_trace(const std::filesystem::path& path, const Trace& trace) {
+// Writes one track for each thread. The time between a thread's events is written as waiting.
+void save_trace(const Trace& trace) {
   if (trace_withheld.load()) return;
   constexpr std::array kNames = {"collect", "learn", "transfer", "evaluate"};
   std::map<std::array<int, 3>, std::vector<TraceEvent>> tracks;
@@ -58,8 +70,36 @@ void save_trace(const std::filesystem::path& path, const Trace& trace) {
       idle_since = event.end;
     }
   }
-  write_file_atomically(path, fmt::format("{{\"otherData\":{{\"dropped_events\":{}}},\"traceEvents\":[\n{}\n]}}\n",
+  write_file_atomically(trace_path, fmt::format("{{\"otherData\":{{\"dropped_events\":{}}},\"traceEvents\":[\n{}\n]}}\n",
                                           trace.dropped, fmt::join(lines, ",\n")));
+  if (trace.dropped > 0) fmt::print(stderr, "prl: warning: the trace was full and holds only the start of the run\n");
+}
+
+}  // namespace
+
+void withhold_trace() { trace_withheld.store(true); }
+
+void trace_into(const std::filesystem::path& file, int ranks) {
+  trace_path = file;
+  start_trace(kMostTraceEvents / area(std::max(1, ranks), 1));
+}
+
+void write_trace() { save_trace(own_trace()); }
+
+void write_trace(const MpiSession& session) {
+  constexpr const char* kAction = "gather the trace";
+  Trace own = own_trace();
+  // The ranks' clocks are aligned at the second barrier, which finds every rank awake.
+  for (int i = 0; i < 2; ++i) check_mpi(MPI_Barrier(session.communicator()), kAction);
+  const double now = session.ranks_on_host() == session.size() ? 0.0 : trace_seconds();
+  for (TraceEvent& event : own.events)
+    event = {event.begin - now, event.end - now, session.rank(), event.process, event.thread, event.activity};
+  Trace all;
+  for (const std::vector<TraceEvent>& events : gather_on_rank_0<TraceEvent>(session, own.events)) {
+    all.events.insert(all.events.end(), events.begin(), events.end());
+  }
+  check_mpi(MPI_Reduce(&own.dropped, &all.dropped, 1, MPI_UINT64_T, MPI_SUM, 0, session.communicator()), kAction);
+  if (session.rank() == 0) save_trace(all);
 }
 
 }  // namespace prl

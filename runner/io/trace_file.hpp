@@ -1,26 +1,23 @@
 // A run's timeline in the Chrome trace event format, which Perfetto and `prl plot` read.
 #pragma once
 
-#include <cstdint>
 #include <filesystem>
-#include <vector>
 
 #include "core/process/trace.hpp"
 
 namespace prl {
 
-// The most events that all ranks together may trace. With the waits between them, the file stays below 10 MB.
-inline constexpr std::size_t kMostTraceEvents = 50'000;
+class MpiSession;
 
-struct Trace {
-  std::vector<TraceEvent> events;
-  std::uint64_t dropped = 0;
-};
+// Starts the trace. Each of the ranks gets an equal share of its events.
+void trace_into(const std::filesystem::path& file, int ranks);
+// Writes the events of this process and its children to the trace file.
+void write_trace();
+// Gathers and writes the events of all ranks, which all call it. It must come before MPI ends, since a launcher that got
+// a signal kills all ranks once one has exited.
+void write_trace(const MpiSession& session);
 
-// Writes one track for each thread. The time between a thread's events is written as waiting.
-void save_trace(const std::filesystem::path& path, const Trace& trace);
-
-// Makes save_trace() write nothing in this process, whose run has finished no round.
+// Makes write_trace() write nothing in this process, whose run has finished no round.
 void withhold_trace();
 
 }  // namespace prl

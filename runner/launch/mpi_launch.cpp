@@ -16,7 +16,6 @@
 #include "runner/io/checkpoint_file.hpp"
 #include "runner/launch/mpi_launcher.hpp"
 #include "runner/launch/mpirun_process.hpp"
-#include "runner/launch/one_host_defaults.hpp"
 #include "runner/process/processor_level.hpp"
 
 namespace prl {

@@ -1,18 +1,59 @@
 #include "runner/launch/run_accounting.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <tuple>
+#include <type_traits>
 #include <utility>
 
 #include "core/accounting/cpu_history.hpp"
+#include "core/accounting/run_accounts.hpp"
+#include "core/process/interval_clock.hpp"
+#include "parallel/transport/mpi/mpi_collectives.hpp"
+#include "parallel/transport/mpi/mpi_session.hpp"
 #include "runner/config/learner_choice.hpp"
 #include "runner/config/mode_descriptor.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/io/record_sections.hpp"
-#include "runner/launch/rank_accounts.hpp"
 
 namespace prl {
 namespace {
+
+// Only rank 0 has them, and only if every rank had accounts.
+std::optional<std::vector<ThreadTimes>> gathered_accounts;
+
+// By how much this host's monotonic clock is ahead of rank 0's. The fastest of a few messages has the least delay in it.
+double seconds_ahead_of_rank_0(const MpiSession& session) {
+  constexpr int kTries = 5;
+  if (session.ranks_on_host() == session.size()) return 0.0;
+  double least = std::numeric_limits<double>::infinity();
+  for (int i = 0; i < kTries; ++i) {
+    await_all_ranks(session);
+    const double sent_at = value_of_rank_0(session, monotonic_seconds());
+    least = std::min(least, monotonic_seconds() - sent_at);
+  }
+  return least;
+}
+
+// The thread may lose its core between the two readings, which can only make the difference smaller.
+double account_clock_ahead_of_monotonic() {
+  constexpr int kTries = 3;
+  double most = -std::numeric_limits<double>::infinity();
+  for (int i = 0; i < kTries; ++i) {
+    const double of_account = account_seconds();
+    most = std::max(most, of_account - monotonic_seconds());
+  }
+  return most;
+}
+
+TimeSpan shifted(TimeSpan span, double seconds) { return {span.begin + seconds, span.end + seconds}; }
+
+TimeSpan span_on_this_rank(const MpiSession& session) {
+  const TimeSpan monotonic = value_of_rank_0(session, shifted(timed_span(), -account_clock_ahead_of_monotonic()));
+  const double host_ahead = seconds_ahead_of_rank_0(session);
+  if (session.rank() == 0) return timed_span();
+  return shifted(monotonic, host_ahead + account_clock_ahead_of_monotonic());
+}
 
 WorkDivision work_division_of(const RunConfiguration& c) {
   const ModeDescriptor& mode = c.mode;
@@ -72,6 +113,17 @@ std::vector<std::string> merged_parts(const RunConfiguration& c, const ThreadTim
 
 }  // namespace
 
+void gather_accounts(const MpiSession& session) {
+  std::vector<ThreadTimes> threads = read_accounts(span_on_this_rank(session)).value_or(std::vector<ThreadTimes>());
+  for (ThreadTimes& thread : threads) thread.rank = session.rank();
+
+  const std::vector<std::vector<ThreadTimes>> by_rank = gather_on_rank_0<ThreadTimes>(session, threads);
+  gathered_accounts.reset();
+  if (by_rank.empty() || std::ranges::any_of(by_rank, [](const auto& of_rank) { return of_rank.empty(); })) return;
+  std::vector<ThreadTimes>& all = gathered_accounts.emplace();
+  for (const std::vector<ThreadTimes>& of_rank : by_rank) all.insert(all.end(), of_rank.begin(), of_rank.end());
+}
+
 void begin_accounting(const RunConfiguration& c) {
   // The spare accounts are for progress threads, a pool's further threads, and workers that replace dead ones.
   constexpr int kSpareAccounts = 16;
@@ -85,7 +137,7 @@ std::optional<Accounting> finish_accounting(const RunConfiguration& c, const Tim
   if (c.auto_workers) return std::nullopt;
   if (!(window.seconds > 0.0) || window.worker_died) return std::nullopt;
   std::optional<std::vector<ThreadTimes>> threads =
-      c.mode.uses_mpi ? take_gathered_accounts() : read_accounts(timed_span());
+      c.mode.uses_mpi ? std::exchange(gathered_accounts, std::nullopt) : read_accounts(timed_span());
   if (!threads) return std::nullopt;
   const auto leader =
       std::ranges::find_if(*threads, [](const auto& thread) { return thread.has(ThreadRole::kLeader); });

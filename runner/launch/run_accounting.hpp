@@ -8,6 +8,11 @@
 
 namespace prl {
 
+class MpiSession;
+
+// All MPI ranks call this after the run. Each cuts rank 0's timed span out of its accounts, and sends that to rank 0.
+void gather_accounts(const MpiSession& session);
+
 // Every rank of the run calls this before with_trainer().
 void begin_accounting(const RunConfiguration& configuration);
 

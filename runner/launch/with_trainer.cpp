@@ -9,13 +9,12 @@
 #include "parallel/transport/mpi/mpi_session.hpp"
 #include "runner/config/core_demand.hpp"
 #include "runner/io/checkpoint.hpp"
+#include "runner/io/trace_file.hpp"
 #include "runner/launch/module_workers.hpp"
-#include "runner/launch/rank_accounts.hpp"
-#include "runner/launch/traced_workers.hpp"
+#include "runner/launch/run_accounting.hpp"
 #include "runner/process/interrupt.hpp"
 #include "runner/process/mpi_job.hpp"
-#include "runner/process/rank_errors.hpp"
-#include "runner/process/rank_warnings.hpp"
+#include "runner/process/rank_reports.hpp"
 #include "runner/trainers/trainer_inputs.hpp"
 
 namespace prl {

@@ -1,9 +1,36 @@
 // Evaluations of a run's policy, along its learning curve and at its end.
 #pragma once
 
+#include <optional>
+
+#include "core/process/parallel_for.hpp"
+#include "parallel/transport/thread_team.hpp"
+#include "runner/config/run_configuration.hpp"
 #include "runner/loop/training_run.hpp"
 
 namespace prl {
+
+// The threads that share a run's evaluations.
+//
+// In every mode the workers rest during an evaluation. So threads of worker 0's process take over their cores, which
+// needs no messages whether the workers are threads, processes or MPI ranks.
+
+// The most threads that play episodes at a time, the caller's included.
+int evaluation_thread_count(const RunConfiguration& c);
+
+// The threads start with the first loop that they divide, and sleep between loops.
+class EvaluationThreads final : public LoopThreads {
+ public:
+  explicit EvaluationThreads(const RunConfiguration& c) : configuration_(c) {}
+
+  void divide(int count, IndexedWork body) override;
+
+ private:
+  ThreadTeam& team();
+
+  const RunConfiguration& configuration_;
+  std::optional<ThreadTeam> team_;
+};
 
 enum class EvaluationPurpose : std::uint8_t { kCurve, kFinal };
 
@@ -17,7 +44,7 @@ int free_worker_index(const RunConfiguration& configuration);
 // Whether every episode has ended. One that a simulator had to give up has the return NaN.
 bool is_complete(const Evaluation& evaluation);
 
-// Evaluates the parameters, with the threads that the caller has lent (evaluation_threads.hpp).
+// Evaluates the parameters, with the threads that the caller has lent, such as EvaluationThreads.
 // Returns nothing if the run was stopped or an environment failed.
 std::optional<Evaluation> evaluate_run(const RunConfiguration& configuration, const NetworkLayout& layout,
                                        const EnvironmentEntry& environment, std::span<const float> parameters,

@@ -14,7 +14,6 @@
 #include "envs/runtime/environment_warnings.hpp"
 #include "parallel/transport/worker_died.hpp"
 #include "runner/loop/curve_limit.hpp"
-#include "runner/loop/evaluation_threads.hpp"
 #include "runner/loop/run_evaluation.hpp"
 #include "runner/loop/run_statistics.hpp"
 #include "runner/loop/target_return.hpp"

@@ -12,8 +12,8 @@
 #include "core/numerics/digest.hpp"
 #include "envs/registry.hpp"
 #include "runner/config/run_configuration.hpp"
+#include "runner/loop/accounting.hpp"
 #include "runner/loop/diagnostics_log.hpp"
-#include "runner/loop/timed_window.hpp"
 #include "runner/loop/trainer.hpp"
 
 namespace prl {

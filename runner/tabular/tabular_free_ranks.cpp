@@ -9,7 +9,7 @@
 #include "parallel/tabular/mpi_free_member.hpp"
 #include "parallel/tabular/rank_member.hpp"
 #include "parallel/transport/mpi/mpi_transport.hpp"
-#include "runner/tabular/meeting_worker.hpp"
+#include "runner/tabular/free_tables.hpp"
 #include "runner/tabular/tabular_parts.hpp"
 
 namespace prl {

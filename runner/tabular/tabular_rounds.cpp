@@ -15,7 +15,7 @@
 #include "parallel/tabular/server_rounds.hpp"
 #include "parallel/transport/mpi/mpi_transport.hpp"
 #include "parallel/transport/shared_memory_transport.hpp"
-#include "runner/tabular/local_agents.hpp"
+#include "runner/tabular/local_tables.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
 #include "runner/tabular/tabular_parts.hpp"
 #include "runner/trainers/gathered_state.hpp"

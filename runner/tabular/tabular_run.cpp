@@ -16,7 +16,7 @@
 #include "runner/config/core_demand.hpp"
 #include "runner/io/checkpoint_file.hpp"
 #include "runner/process/mpi_job.hpp"
-#include "runner/process/rank_errors.hpp"
+#include "runner/process/rank_reports.hpp"
 #include "runner/tabular/tabular_checkpoint.hpp"
 #include "runner/tabular/tabular_parts.hpp"
 

@@ -15,7 +15,7 @@
 #include "runner/config/update_threads.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/process/interrupt.hpp"
-#include "runner/process/rank_warnings.hpp"
+#include "runner/process/rank_reports.hpp"
 #include "runner/process/turns.hpp"
 #include "runner/trainers/async_plan.hpp"
 #include "runner/trainers/factories.hpp"

@@ -6,7 +6,7 @@
 
 #include "algorithms/networks/initialisation.hpp"
 #include "core/simulator.hpp"
-#include "runner/config/module_tensors.hpp"
+#include "runner/config/module_choice.hpp"
 #include "runner/io/checkpoint.hpp"
 #include "runner/io/policy_file.hpp"
 #include "runner/io/saved_arguments.hpp"

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "runner/cli/return_decimals.hpp"
+#include "runner/cli/run_summary.hpp"
 #include "runner/io/record_sections.hpp"
 #include "runner/io/redaction.hpp"
 

@@ -8,7 +8,7 @@
 
 #include "runner/tune/study.hpp"
 #include "runner/tune/study_folder.hpp"
-#include "runner/tune/trial_place.hpp"
+#include "runner/tune/trial_places.hpp"
 
 namespace prl {
 

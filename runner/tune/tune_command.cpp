@@ -1,4 +1,3 @@
-#include "runner/tune/tune_command.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -11,14 +10,13 @@
 #include "core/process/warning.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
 #include "runner/cli/commands.hpp"
-#include "runner/cli/return_decimals.hpp"
 #include "runner/cli/run_summary.hpp"
 #include "runner/config/option_table.hpp"
 #include "runner/config/spelling.hpp"
 #include "runner/config/validation_parts.hpp"
 #include "runner/launch/mpi_launch.hpp"
 #include "runner/process/interrupt.hpp"
-#include "runner/process/rank_errors.hpp"
+#include "runner/process/rank_reports.hpp"
 #include "runner/tune/search_methods.hpp"
 #include "runner/tune/study_record.hpp"
 #include "runner/tune/trial_places.hpp"

@@ -1,6 +1,6 @@
 #include <string>
 
-#include "runner/launch/mpirun_output.hpp"
+#include "runner/launch/mpirun_process.hpp"
 #include "tests/support/catch2.hpp"
 
 namespace {

@@ -1,4 +1,4 @@
-#include "runner/process/rank_warnings.hpp"
+#include "runner/process/rank_reports.hpp"
 
 #include <array>
 #include <string>

@@ -1,4 +1,4 @@
-// Scalars in TensorBoard's event file format: records with masked CRC-32C sums, each an Event protocol buffer.
+// The log of --tensorboard.
 #pragma once
 
 #include <filesystem>
@@ -7,8 +7,11 @@
 #include <utility>
 #include <vector>
 
+#include "runner/loop/training_run.hpp"
+
 namespace prl {
 
+// Scalars in TensorBoard's event file format: records with masked CRC-32C sums, each an Event protocol buffer.
 class EventFile {
  public:
   using Scalars = std::vector<std::pair<std::string, double>>;
@@ -26,6 +29,19 @@ class EventFile {
 
   std::filesystem::path path_;
   std::ofstream file_;
+};
+
+// The log is written at each evaluation and at the rounds whose diagnostics are recorded.
+class TensorBoardLog {
+ public:
+  TensorBoardLog(const std::filesystem::path& folder, const RunConfiguration& configuration);
+
+  void after_round(const TrainingResult& so_far, const Trainer& rounds);
+
+ private:
+  EventFile file_;
+  long rounds_;
+  long written_round_ = -1;
 };
 
 }  // namespace prl

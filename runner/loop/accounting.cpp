@@ -1,4 +1,4 @@
-#include "runner/loop/timed_window.hpp"
+#include "runner/loop/accounting.hpp"
 
 #include <algorithm>
 #include <functional>

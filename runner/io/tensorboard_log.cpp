@@ -1,4 +1,4 @@
-#include "runner/io/event_file.hpp"
+#include "runner/io/tensorboard_log.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -7,9 +7,11 @@
 #include <bit>
 #include <chrono>
 #include <cstdint>
+#include <nlohmann/json.hpp>
 #include <stdexcept>
 
 #include "core/process/warning.hpp"
+#include "runner/io/checkpoint.hpp"
 
 namespace prl {
 namespace {
@@ -75,6 +77,46 @@ void EventFile::write_event(const std::string& fields) {
   const std::string event = field(1, kFixed64, bytes_of(wall_seconds())) + fields;
   file_ << with_checksum(bytes_of(std::uint64_t{event.size()})) << with_checksum(event) << std::flush;
   if (!file_) print_warning(path_.string() + " cannot be written; the run goes on without it");
+}
+
+TensorBoardLog::TensorBoardLog(const std::filesystem::path& folder, const RunConfiguration& configuration)
+    : file_(folder), rounds_(configuration.fewest_rounds()) {
+  if (!configuration.checkpoint.resumed) return;
+  const TrainingResult& before = configuration.checkpoint.resumed->reached().so_far;
+  file_.mark_restart(before.warmup_steps + before.environment_steps + 1);
+}
+
+void TensorBoardLog::after_round(const TrainingResult& so_far, const Trainer& rounds) {
+  if (so_far.curve.empty()) return;
+  const CurvePoint& now = so_far.curve.back();
+  // A resumed run has written its earlier rounds to another file.
+  if (written_round_ < 0) written_round_ = now.round - 1;
+  if (!now.evaluation && !DiagnosticsLog::due(now.round, rounds_)) return;
+  long episodes = 0;
+  double returns = 0.0;
+  auto before = so_far.curve.rbegin();
+  for (; before != so_far.curve.rend() && before->round > written_round_; ++before) {
+    episodes += before->training_episodes;
+    returns += before->training_return_sum;
+  }
+  written_round_ = now.round;
+  const bool first = before == so_far.curve.rend();
+  const long steps = now.steps - (first ? so_far.warmup_steps : before->steps);
+  const double seconds = now.seconds - (first ? 0.0 : before->seconds);
+  EventFile::Scalars scalars = {{"time/steps_per_second", static_cast<double>(steps) / seconds}};
+  if (episodes > 0) scalars.emplace_back("return/training", returns / static_cast<double>(episodes));
+  if (now.evaluation) {
+    scalars.emplace_back("return/evaluation", now.evaluation->mean());
+    for (const auto& [key, mean] : now.evaluation->info) scalars.emplace_back("info/" + key, mean);
+  }
+  DiagnosticsLog log;
+  log.add(now.round, now.steps, rounds.diagnostics());
+  for (const auto& point : log.json()) {
+    for (const auto& entry : point.items()) {
+      if (entry.value().is_number_float()) scalars.emplace_back("train/" + entry.key(), entry.value().get<double>());
+    }
+  }
+  file_.write(now.steps, scalars);
 }
 
 }  // namespace prl
