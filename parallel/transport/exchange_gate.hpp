@@ -1,8 +1,8 @@
 // The order in which asynchronous workers exchange with what they share (--order).
 //
-// In the order of arrival, whoever comes first exchanges first.
+// The order of arrival lets the worker that comes first exchange first.
 //
-// In round-robin order, exchange k of worker w in round r has the position (r, k, w), and exchanges take place in
+// Round-robin order gives exchange k of worker w in round r the position (r, k, w), and exchanges take place in
 // ascending order of their positions. With one exchange a round, the workers follow one another as 0, 1, ..., W - 1, 0.
 // Between their exchanges they compute side by side, and what they read no longer depends on their speeds.
 //

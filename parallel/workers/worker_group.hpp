@@ -1,6 +1,6 @@
 // Starts, watches and replaces the workers beside the caller, which is worker 0. They are threads or forked processes.
 //
-// They begin at once, and the destructor tells them to stop and waits for them. check() notices one that has failed.
+// The workers begin at once. The destructor tells them to stop and waits for them. check() notices one that has failed.
 #pragma once
 
 #include <atomic>
@@ -36,7 +36,7 @@ class WorkerGroup {
 
   // Throws WorkerDied if a process has ended and is not replaced, and what the work of a thread has thrown.
   void check();
-  // Of processes that are replaced.
+  // The counts of worker processes that have died and been replaced.
   std::optional<FaultCounts> faults() const;
 
  private:

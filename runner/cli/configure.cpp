@@ -72,7 +72,7 @@ void require_images(const RunConfiguration& c) {
                   c.environment, c.algorithm(), kMeasureOwnTrainer));
 }
 
-// So that the record says what computed the gradients.
+// Sets --backpropagation autograd, so that the record says what computed the gradients.
 void choose_autograd(RunConfiguration& c) {
   constexpr auto kAutograd = static_cast<std::size_t>(Backpropagation::kAutograd);
   for (const SettingField& field : fields_of(c.rule)) {
@@ -179,7 +179,7 @@ void fit_network(RunConfiguration& c) {
   as_usage_error([&] { fit(c.rule, c.network); });
 }
 
-// Of a resumed run every setting counts as given, so only its first start names an ignored --trunk.
+// Every setting of a resumed run counts as given, so only its first start names an ignored --trunk.
 void warn_of_unused_layers(RunConfiguration& c) {
   const std::string trunk = c.checkpoint.resume.empty() ? c.settings.get<std::string>("--trunk").value_or("") : "";
   require(trunk != "shared" || c.network.shared_trunk,
@@ -257,7 +257,7 @@ void apply_preset(RulePreset& preset, const EnvironmentInfo& info, RunConfigurat
   preset.network = info.fitted(preset.network);
   c.network = preset.network;
   c.network.device = c.device == Device::kCuda && c.gpu_kernels == GpuKernels::kHost ? Device::kEmulated : c.device;
-  // With --collect gpu, --device only chooses the GPU.
+  // --device only chooses the GPU if that collects the rollouts.
   if (c.collect == CollectMode::kGpu) c.network.device = Device::kCpu;
   if (!c.environment_options.table) {
     translate_train_frequency(c);

@@ -19,7 +19,7 @@ const CheckpointFile* starting_checkpoint(const Settings& settings);
 
 // preset_choice.cpp
 
-// These presets promise another library's meaning of every option.
+// Whether the preset promises another library's meaning of every option.
 bool is_preset_of_library(std::string_view name);
 // The preset that was named, or else that of the run's checkpoint, or else the default for the environment's
 // observations. Warns if it does not suit the environment or the options' names.
@@ -39,7 +39,7 @@ void note_override(const std::string& own, const std::string& value, std::string
 
 // cleanrl_options.cpp: the same for CleanRL's ppo.py, ppo_continuous_action.py and dqn.py.
 
-// Its switches may stand alone. This turns --anneal-lr into --anneal-lr=true, and --no-anneal-lr into --anneal-lr=false.
+// CleanRL's switches may stand alone. This turns --anneal-lr into --anneal-lr=true, and --no-anneal-lr into --anneal-lr=false.
 std::vector<std::string> with_values_of_switches(std::vector<std::string> words);
 // Sets the file of --save-model, and the exploration of dqn.py, which lasts half of --total-timesteps.
 void imply_by_cleanrl_options(Settings& settings);

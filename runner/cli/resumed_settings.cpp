@@ -57,7 +57,7 @@ void loosen_mode(const Json& header, const Settings& typed, Settings& stored) {
   const bool is_exact = header.at("settings").value("/agreement", "") == "none";
   if (!options.value("auto_workers", false) && !(typed.text("--workers") == "auto" && is_exact)) return;
   stored.set("--workers", "auto", Source::kCheckpoint);
-  // In the exact modes these say only who does the work.
+  // These options only say who does the work of an exact mode.
   for (const char* option : {"--collect", "--learner-threads", "--agreement", "--all-reduce", "--inference",
                              "--broadcast", "--grain", "--threads-per-worker", "--balance"}) {
     stored.erase(option);

@@ -97,7 +97,7 @@ struct Option {
   bool is_hyperparameter() const { return key.starts_with("hyperparameters/"); }
   const Json& stored() const { return checkpoint_value ? *checkpoint_value : value.current; }
 
-  // These describe a row, and can be chained.
+  // The following methods describe a row, and can be chained.
   Option& common();
   Option& hidden();
   Option& repeating();
@@ -111,7 +111,7 @@ struct Option {
   // An option of the parallel mode. If only some modes take it (launch/mode_table.cpp), the others refuse another value
   // than the default with `error`, in which {} stands for the value.
   Option& of_mode(std::string_view error = {});
-  // For a value that records, or checkpoints, do not hold as the member does.
+  // Sets the value for records or for checkpoints, where they do not hold it as the member does.
   Option& in_record(Json other);
   Option& in_checkpoint(Json other);
 };

@@ -1,4 +1,4 @@
-// In a build without CUDA, asking for one of these kernels on a device throws the reason why there is none.
+// A build without CUDA throws the reason why there is no device when one of these kernels is asked for.
 #include "benchmarks/gpu/kernels/q_learning_run.hpp"
 #include "benchmarks/gpu/kernels/random_step_run.hpp"
 #include "benchmarks/gpu/kernels/transfer_run.hpp"
