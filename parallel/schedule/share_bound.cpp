@@ -6,7 +6,7 @@
 namespace prl {
 namespace {
 
-// Without a limit on its credit, a worker that was fast for an hour could be silent for the next seven.
+// A worker's credit is limited, or one that was fast for an hour could be silent for the next seven.
 constexpr double kMostPeriodsAhead = 4.0;
 
 }  // namespace

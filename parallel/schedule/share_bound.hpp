@@ -19,7 +19,7 @@ namespace prl {
 
 class ShareBound {
  public:
-  // With a `min_share` of 0, nobody is ever overdue. Processes that are forked afterwards share the bound.
+  // No worker is ever overdue if `min_share` is 0. Processes that are forked afterwards share the bound.
   ShareBound(int workers, double min_share);
 
   // Says that the worker is ready. It does nothing for a worker that has joined already.

@@ -61,7 +61,7 @@ Demand demand_of_interpreters(const RunConfiguration& c) {
   return {kBytesEach * count, "PyTorch's interpreters", "--workers"};
 }
 
-// In round-robin order every batch that may be queued has its own version of the weights.
+// Every batch that round-robin actors may queue has its own version of the weights.
 Demand demand_of_queued_weights(const RunConfiguration& c, double network_bytes) {
   const bool keeps_versions = c.in_rotation() && c.central_learner_runs_free();
   const double copies = keeps_versions ? static_cast<double>(c.mode.batches_per_round) * c.queue_depth + 1 : 0.0;

@@ -57,7 +57,7 @@ void loosen_mode(const Json& header, const Settings& typed, Settings& stored) {
   const bool is_exact = header.at("settings").value("/agreement", "") == "none";
   if (!options.value("auto_workers", false) && !(typed.text("--workers") == "auto" && is_exact)) return;
   stored.set("--workers", "auto", Source::kCheckpoint);
-  // These options only say who does the work of an exact mode.
+  // An exact mode gives the same result with any values of these options.
   for (const char* option : {"--collect", "--learner-threads", "--agreement", "--all-reduce", "--inference",
                              "--broadcast", "--grain", "--threads-per-worker", "--balance"}) {
     stored.erase(option);

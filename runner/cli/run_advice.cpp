@@ -17,7 +17,7 @@
 namespace prl {
 namespace {
 
-// With fewer environments than this, episodes end together by chance.
+// The episodes of fewer environments than this end together by chance.
 constexpr int kFewestInPhase = 4;
 constexpr double kShareInPhase = 0.9;
 constexpr long kFewestRoundsOfEpisode = 4;

@@ -527,7 +527,7 @@ void add_sb3_options(OptionList& options) {
   add("--ortho-init", "true|false", "the opposite of --uniform-initialisation");
   add("--use-rms-prop", "true|false", "false means --optimiser adam (a2c)");
 
-  // These keywords are ignored, or refused unless they have the one value that prl follows.
+  // The library's other keywords are ignored, or refused unless they have the one value that prl follows.
   const std::vector<std::string> own = options.names();
   for (const Sb3Keyword& keyword : sb3_keywords()) {
     const std::string name = option_name(keyword.name);

@@ -95,7 +95,7 @@ void TrainedSpace::impose_on(EnvironmentOptions& options) const {
 }
 
 std::vector<std::string> TrainedSpace::check(const EnvironmentInfo& environment, const std::string& source) const {
-  // Without this mark the network was trained behind the wrapper, and cannot take raw observations.
+  // A network without "replaces_wrapper" was trained behind the wrapper, and cannot take raw observations.
   if (environment.needs_normalised_observations && is_saved_callable(environment_name, std::string(environment.name)) &&
       observation_parts.find(R"("replaces_wrapper")") == std::string::npos) {
     throw UsageError(

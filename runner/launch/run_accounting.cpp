@@ -22,7 +22,7 @@ namespace {
 // Only rank 0 has them, and only if every rank had accounts.
 std::optional<std::vector<ThreadTimes>> gathered_accounts;
 
-// By how much this host's monotonic clock is ahead of rank 0's. The fastest of a few messages has the least delay in it.
+// The lead of this host's monotonic clock over rank 0's. The fastest of a few messages has the least delay in it.
 double seconds_ahead_of_rank_0(const MpiSession& session) {
   constexpr int kTries = 5;
   if (session.ranks_on_host() == session.size()) return 0.0;

@@ -12,7 +12,7 @@ namespace prl {
 
 // The threads that share a run's evaluations.
 //
-// In every mode the workers rest during an evaluation. So threads of worker 0's process take over their cores, which
+// The workers of every mode rest during an evaluation. So threads of worker 0's process take over their cores, which
 // needs no messages whether the workers are threads, processes or MPI ranks.
 
 // The most threads that play episodes at a time, the caller's included.

@@ -18,16 +18,16 @@ namespace {
 // Adds the workers' reports of their segments up to rounds.
 class SegmentCounts {
  public:
-  // Of copies and pushes of `parameter_bytes` each; pushes are counted as `push_purpose`. `replay` is what a worker's
+  // A copy or a push has `parameter_bytes`, and pushes are counted as `push_purpose`. `replay` is what a worker's
   // learner says of its own at first.
   SegmentCounts(int workers, std::size_t parameter_bytes, Purpose push_purpose, std::optional<ReplayCounts> replay);
 
   void begin_round(RoundOutcome& outcome);
   void take(RoundOutcome& outcome, const SegmentReport& report);
 
-  // Of the round.
+  // The updates of the round.
   int updates() const { return updates_; }
-  // Of all workers, as of the last segment that each has finished.
+  // The counts of all workers, as of the last segment that each has finished.
   std::optional<ReplayCounts> replay_counts() const;
   CommunicationLedger& ledger() { return ledger_; }
 

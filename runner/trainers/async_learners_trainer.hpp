@@ -3,7 +3,7 @@
 // A round is as many segments as there are workers, whoever worked on them, in the order in which they were finished.
 // Workers go on into the next rounds while one is counted.
 //
-// In round-robin order a round is one segment of each worker. Worker 0 counts a round right after its own segment of the
+// A round in round-robin order is one segment of each worker. Worker 0 counts a round right after its own segment of the
 // next one, so that its own parameters at that moment repeat too.
 #pragma once
 

@@ -83,7 +83,7 @@ class KernelLoop final : public DeviceLoop {
     outcome.kernel_seconds = training_->collect();
     switch_to(TimePart::kGradients);
     outcome.seconds = {outcome.kernel_seconds, training_->learn(), 0.0};
-    // Without a device the copies are no part of the round.
+    // The copies are no part of the round where the CPU runs the kernels.
     switch_to(on_device_ ? TimePart::kTransfer : TimePart::kOther);
     const double begin = monotonic_seconds();
     EndedEpisodes episodes = training_->episodes();

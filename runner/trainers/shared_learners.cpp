@@ -15,8 +15,8 @@ std::uint64_t most_open(const RunConfiguration& c) {
   return (kRoundsAhead + 1) * static_cast<std::uint64_t>(c.workers);
 }
 
-// Of parameters that are merged or averaged, with a lock each: small beside a second-level cache, and so large that a
-// lock costs little beside it.
+// Parameters are merged or averaged in pieces with a lock each. A piece is small beside a second-level cache, and so
+// large that its lock costs little.
 int pieces_of(std::size_t parameter_count) {
   constexpr std::size_t kPiece = 8192;
   return static_cast<int>((parameter_count + kPiece - 1) / kPiece);
@@ -147,7 +147,7 @@ SharedLearner::SharedLearner(const RunConfiguration& c, const NetworkLayout& lay
   this->worker().stand_in_after(segments_done);
   this->worker().follow(board.gate());
   this->worker().wait_at(board.join_gate(worker, period, waiter));
-  // In the place of one that died: with new episodes and random numbers, and averages of its own optimiser from 0.
+  // A worker that replaces a dead one begins with new episodes, new random numbers and a new optimiser state.
   if (start > 0) this->actor().start_anew(first_step_of_start(start));
 }
 

@@ -41,7 +41,7 @@ inline std::unique_ptr<Actor> make_own_actor(const TrainerInputs& inputs, int wo
 // What a learner of the run has to know: rounds of all environments, warm-up rounds included in the annealing.
 LearnerPlan learner_plan(const RunConfiguration& configuration, ShardPlan shards);
 
-// As make_learner(), but with --device cuda the learner is on tensors where it can be.
+// Makes the learner as make_learner() does, but puts it on tensors where --device cuda allows that.
 std::unique_ptr<Learner> make_central_learner(const RunConfiguration& configuration, const NetworkLayout& layout,
                                               const LearnerPlan& plan, LearnerStorage storage);
 

@@ -1,6 +1,6 @@
 // Typed collectives for what ranks report after a run. No ledger counts them.
 //
-// They sleep as the session does. MPI's blocking calls would spin, and take the cores that rank 0's final evaluation needs.
+// A waiting rank sleeps. MPI's blocking calls would spin, and take the cores that rank 0's final evaluation needs.
 #pragma once
 
 #include <span>
