@@ -39,7 +39,7 @@ void note_override(const std::string& own, const std::string& value, std::string
 
 // cleanrl_options.cpp: the same for CleanRL's ppo.py, ppo_continuous_action.py and dqn.py.
 
-// CleanRL's switches may stand alone. This turns --anneal-lr into --anneal-lr=true, and --no-anneal-lr into --anneal-lr=false.
+// Gives CleanRL's lone switches a value: --anneal-lr becomes --anneal-lr=true, and --no-anneal-lr --anneal-lr=false.
 std::vector<std::string> with_values_of_switches(std::vector<std::string> words);
 // Sets the file of --save-model, and the exploration of dqn.py, which lasts half of --total-timesteps.
 void imply_by_cleanrl_options(Settings& settings);

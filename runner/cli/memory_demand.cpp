@@ -40,8 +40,8 @@ double share_to_check(const ModeDescriptor& mode) {
 void require_memory(double bytes) {
   const double there = memory_bytes();
   if (bytes <= there) return;
-  throw UsageError(
-      fmt::format("the run needs {:.3g} GB of memory, and there are {:.3g}; {}", bytes / 1e9, there / 1e9, memory_advice()));
+  throw UsageError(fmt::format("the run needs {:.3g} GB of memory, and there are {:.3g}; {}", bytes / 1e9, there / 1e9,
+                               memory_advice()));
 }
 
 void expect_largest(std::initializer_list<Demand> demands, double share) {

@@ -30,8 +30,8 @@ std::vector<std::string> algorithm_names();
 
 // What a resumed run takes from the checkpoint's header, given what the user has `typed` or put into a file.
 //
-// The run takes the settings that define the result or end the run, and the parallel mode unless the user names --collect. A
-// checkpoint is untrusted data: it never supplies a file name, an interpreter, a Python environment or a text argument.
+// The run takes the settings that define its result or end it, and the parallel mode unless the user names --collect.
+// A checkpoint is untrusted data: it never supplies a file name, an interpreter, a Python environment or a text argument.
 // Throws UsageError and nlohmann::json::exception.
 Settings resumed_settings(const OptionList& options, const Json& header, const Settings& typed);
 

@@ -70,8 +70,9 @@ void save_trace(const Trace& trace) {
       idle_since = event.end;
     }
   }
-  write_file_atomically(trace_path, fmt::format("{{\"otherData\":{{\"dropped_events\":{}}},\"traceEvents\":[\n{}\n]}}\n",
-                                          trace.dropped, fmt::join(lines, ",\n")));
+  write_file_atomically(
+      trace_path, fmt::format("{{\"otherData\":{{\"dropped_events\":{}}},\"traceEvents\":[\n{}\n]}}\n", trace.dropped,
+                              fmt::join(lines, ",\n")));
   if (trace.dropped > 0) fmt::print(stderr, "prl: warning: the trace was full and holds only the start of the run\n");
 }
 

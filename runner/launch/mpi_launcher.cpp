@@ -160,7 +160,8 @@ bool parameter_allows_defaults(std::string_view parameter) {
 }
 
 bool has_variable(std::initializer_list<std::string_view> starts) {
-  return std::ranges::any_of(own_variables(), [starts](const auto& variable) { return starts_with_any(variable, starts); });
+  return std::ranges::any_of(own_variables(),
+                             [starts](const auto& variable) { return starts_with_any(variable, starts); });
 }
 
 std::vector<std::filesystem::path> open_mpi_parameter_files(const std::filesystem::path& system) {

@@ -47,7 +47,8 @@ UNUSUAL_VALUES = {
 
 
 def options_of(mode):
-    return "--collect processes --workers 2 " + " ".join(f"--{choice} {option_value(mode[choice])}" for choice in CHOICES)
+    choices = " ".join(f"--{choice} {option_value(mode[choice])}" for choice in CHOICES)
+    return f"--collect processes --workers 2 {choices}"
 
 
 @pytest.mark.parametrize("mode", IN_PROCESSES, ids=lambda mode: mode["name"])
