@@ -2,7 +2,7 @@
 
 import os
 import re
-from pathlib import Path
+from functools import partial
 
 import pytest
 from test_command_logs import ITERATIONS, TABLE, assert_right, figures, lines, returns
@@ -38,9 +38,8 @@ def assert_asks(error, *words):
 
 
 @pytest.mark.parametrize("phase", ["collect/time", "train/seconds", "time"])
-@pytest.mark.parametrize("share", [0.6, 0.95])
-def test_two_clocks_are_both_named(tmp_path, phase, share):
-    log = {"a.csv": (f"steps,return,{phase},total_time\n", lambda n: f"{n}000,{n}.5,{share * n},{n}.25\n")}
+def test_two_clocks_are_both_named(tmp_path, phase):
+    log = {"a.csv": (f"steps,return,{phase},total_time\n", lambda n: f"{n}000,{n}.5,{0.95 * n},{n}.25\n")}
     with pytest.raises(ValueError) as error:
         read(tmp_path, log)
     assert_asks(error, phase, "total_time", "--seconds-tag")
@@ -63,7 +62,6 @@ def test_the_timer_of_a_phase_is_no_clock_even_if_it_is_the_only_one(tmp_path, s
     assert_right(read(tmp_path, log))
     named = read(tmp_path, log, seconds_tag=name)
     assert named["steps_per_second"] == pytest.approx(1000 / share)
-    assert name in named["warnings"][0]
 
 
 @pytest.mark.parametrize("flushes", [True, False])
@@ -119,22 +117,71 @@ def test_a_monitor_of_evaluations_is_neither_added_to_the_training_nor_taken_for
     for name in ("monitor.csv", _anchored("{output}/monitor.csv", tmp_path)):
         found = read(tmp_path, {"monitor.csv": monitor, "eval/monitor.csv": monitor}, log_file=name)
         assert found["counts"]["environment_steps"] == 10_000
-    assert "eval/monitor.csv" in read(tmp_path, {}, log_file="eval/*")["steps_from"]
+    assert read(tmp_path, {}, log_file="eval/*")["return_kind"] == "evaluation"
 
 
-def test_evaluations_in_the_output_folder_do_not_hide_the_training_in_the_working_folder():
-    training, evaluation = lines('{"steps": N000, "return": N.5}'), lines('{"steps": N000, "return": 0}')
-    training.file, evaluation.file, evaluation.is_evaluation = "./train.csv", "{output}/val.csv", True
+def write(path, text):
+    path.parent.mkdir(exist_ok=True)
+    path.write_text(text)
+    os.utime(path, (0, LAUNCH + 13))
+
+
+def read_both(folder, log_file=""):
+    """Reads the run's own folder `output`, and the working folder around it."""
+    log_file = log_file and str(folder / log_file)
+    own = ProgressFiles(folder / "output", LAUNCH, log_file, "{output}/")
+    shared = ProgressFiles(folder, LAUNCH, log_file, "./", skipped=folder / "output")
+    readers = [[partial(files.read, "", 13, False)] for files in (own, shared)]
+    return figures(best_source(Reports(), readers[0], "", readers[1]))
+
+
+def monitor_text(length):
+    return "r,l,t\n" + "".join(f"{n}.5,{length},{n}\n" for n in ITERATIONS)
+
+
+def progress_text(length):
+    return "time/total_timesteps,seconds,return\n" + "".join(f"{n * length},{n}.25,{n}.5\n" for n in ITERATIONS)
+
+
+@pytest.mark.parametrize("own", [monitor_text(1000), progress_text(1000).replace("return", "loss")])
+def test_a_log_below_the_output_folder_wins_unless_another_is_named(tmp_path, own):
+    write(tmp_path / "output/log.csv", own)
+    write(tmp_path / "other/progress.csv", progress_text(50))
+    assert read_both(tmp_path)["steps_per_second"] == pytest.approx(1000)
+    assert read_both(tmp_path, "other/progress.csv")["steps_per_second"] == pytest.approx(50)
+
+
+@pytest.mark.parametrize("other", [monitor_text(50), progress_text(50)])
+def test_two_trainings_in_the_working_folder_are_neither_summed_nor_chosen_from(tmp_path, other):
+    write(tmp_path / "run1/monitor.csv", monitor_text(1000))
+    write(tmp_path / "run2/monitor.csv", other)
     with pytest.raises(ValueError) as error:
-        best_source(Reports(), [lambda: [evaluation], lambda: [training]], "")
-    assert_asks(error, training.file, evaluation.file)
-    assert _anchored(training.file, Path("output")) == str(Path.cwd() / "train.csv")
+        read_both(tmp_path)
+    assert_asks(error, "run1/", "run2/", "--log-file")
+    assert read_both(tmp_path, "run1/monitor.csv")["steps_per_second"] == pytest.approx(1000)
 
 
-@pytest.mark.parametrize("header", ["steps,reward,t\n", "r,l,t\n"])
-def test_a_log_that_is_passed_over_is_named(tmp_path, header):
-    found = read(tmp_path, {"a.csv": PLAIN, "b.csv": (header, lambda n: f"{n},{n},{n}\n")})
-    assert "b.csv" in found["warnings"][0]
+def test_a_file_that_another_program_still_writes_is_read_only_by_name(tmp_path):
+    write(tmp_path / "progress.csv", progress_text(50))
+    with open(tmp_path / "progress.csv"):
+        assert read_both(tmp_path)["steps_per_second"] == pytest.approx(50)
+    with open(tmp_path / "progress.csv", "a"):
+        with pytest.raises(ValueError, match="no report"):
+            read_both(tmp_path)
+        assert read_both(tmp_path, "progress.csv")["steps_per_second"] == pytest.approx(50)
+
+
+def test_a_log_that_is_too_large_is_named_with_the_limit_but_other_large_files_do_no_harm(tmp_path):
+    write(tmp_path / "other/progress.csv", progress_text(50))
+    write(tmp_path / "output/debug.log", "")
+    os.truncate(tmp_path / "output/debug.log", 5 << 30)
+    write(tmp_path / "output/progress.csv", progress_text(1000))
+    assert_right(read_both(tmp_path))
+    os.truncate(tmp_path / "output/progress.csv", (64 << 20) + 1)
+    os.utime(tmp_path / "output/progress.csv", (0, LAUNCH + 13))
+    with pytest.raises(ValueError) as error:
+        read_both(tmp_path)
+    assert_asks(error, "{output}/progress.csv", "64 MiB")
 
 
 def test_the_returns_of_single_workers_are_not_passed_over(tmp_path):
@@ -209,6 +256,11 @@ def test_a_stray_quote_joins_no_rows(tmp_path):
     assert_right(read(tmp_path, {"a.csv": ("steps,return,note\n", lambda n: f'{n}000,{n}.5,a 5" pole\n')}))
 
 
+def test_a_quote_that_swallows_the_later_rows_is_named_by_its_line(tmp_path):
+    with pytest.raises(ValueError, match="line 6"):
+        read(tmp_path, {"a.csv": ("steps,return,note\n", lambda n: f"{n}000,{n}.5," + ('"a\n' if n == 5 else "a\n"))})
+
+
 @pytest.mark.parametrize("closing", ["\nThe training is over.\nThe model is saved.\n", "10000,10.25,\n"])
 def test_closing_lines_take_none_of_the_time(tmp_path, closing):
     log = "steps,seconds,return\n", lambda n: f"{n}000,{n}.25,{n}.5\n" + (closing if n == 10 else "")
@@ -222,17 +274,27 @@ def test_the_case_of_a_column_does_not_matter(tmp_path, header):
     assert_right(read(tmp_path, {"a.csv": (header, PLAIN[1])}))
 
 
-def matched(form):
+def matched(form, decimal_mark=""):
     reports = Reports()
     pattern = re.compile(r"Step: (?P<steps>\S+).*Reward: (?P<return>\S+)")
     for index in ITERATIONS:
-        add_matches(reports, pattern, f"Step: {index},000. Reward: {form.format(index)} Done".encode(), 3 + index)
-    return figures(reports)
+        line = f"Step: {index}000. Reward: {form.format(index)} Done"
+        add_matches(reports, pattern, line.encode(), 3 + index, decimal_mark)
+    return figures(best_source(reports, [], ""))
 
 
-@pytest.mark.parametrize("form", ["{}.5.", "{}.5).", "({}.5)", "{}.5!"])
+@pytest.mark.parametrize("form", ["{}.5.", "{}.5).", "{}.5!"])
 def test_punctuation_may_follow_a_number(form):
     assert_right(matched(form))
+
+
+def test_a_printed_return_with_two_readings_is_refused_until_the_decimal_mark_is_given():
+    for form, cause in [("({}.5)", "minus"), ("{},500", "--decimal-mark")]:
+        with pytest.raises(ValueError, match=cause):
+            matched(form)
+    assert_right(matched("{},500", ","))
+    assert matched("{},500", ".")["curve"][-1]["training_return"] == 10_500
+    assert matched("{},500.5")["curve"][-1]["training_return"] == 10_500.5
 
 
 def test_a_return_that_is_no_number_is_quoted_and_not_called_divergence():
@@ -242,10 +304,9 @@ def test_a_return_that_is_no_number_is_quoted_and_not_called_divergence():
 
 
 @pytest.mark.parametrize(("header", "row"), [("total_steps,step", "{0}000,{0}"), ("step,global_step", "{0},{0}000")])
-def test_a_total_is_read_and_the_other_count_is_named(tmp_path, header, row):
-    found = read(tmp_path, {"log.csv": (f"{header},return\n", f"{row},{{0}}.5\n".format)})
-    assert_right(found)
-    assert "step:" in found["warnings"][0]
+def test_the_name_of_a_total_does_not_choose_between_two_rising_counts(tmp_path, header, row):
+    with pytest.raises(ValueError, match="--steps-tag"):
+        read(tmp_path, {"log.csv": (f"{header},return\n", f"{row},{{0}}.5\n".format)})
 
 
 def test_files_with_the_same_steps_and_no_returns_need_no_option(tmp_path):

@@ -1,7 +1,9 @@
 """Logs of many forms give the same figures. After a start-up of 3 s, each program takes 1,000 steps a second."""
 
+import cProfile
 import os
 import re
+from itertools import pairwise
 
 import pytest
 from test_command_reports import LAUNCH, write_events
@@ -15,6 +17,7 @@ from prl.study.command.progress_files import ProgressFiles
 from prl.study.command.reports import Reports, read_events
 from prl.study.command.run import _traceback
 from prl.study.command.sources import best_source, settle_unit
+from prl.study.command.table_text import read_table
 
 ITERATIONS = range(1, 11)
 TABLE = """----------------------------
@@ -54,7 +57,7 @@ def lines(form):
     return reports
 
 
-def watched(folder, header, row, encoding="utf-8", flushes=True, cut=""):
+def watched(folder, header, row, encoding="utf-8", flushes=True, cut="", decimal_mark=""):
     files = ProgressFiles(folder, LAUNCH)
     path = folder / "progress.txt"
     for last in ITERATIONS if flushes else [10]:
@@ -62,8 +65,7 @@ def watched(folder, header, row, encoding="utf-8", flushes=True, cut=""):
         os.utime(path, (0, LAUNCH + 3 + last))
         files.search()
         files.measure()
-    (reports,) = files.read("", 13, was_stopped=bool(cut))
-    return reports
+    return best_source(Reports(), [lambda: files.read("", 13, bool(cut), decimal_mark=decimal_mark)], "")
 
 
 @pytest.mark.parametrize("first", [0, 1])
@@ -136,8 +138,8 @@ def test_a_pattern_reads_several_lines_and_never_half_a_number():
     pattern = re.compile(r"steps: (?P<steps>[\d,]+)|reward: (?P<return>[\d.]+)")
     reports = Reports()
     for index in ITERATIONS:
-        add_matches(reports, pattern, f"steps: {index},000\nreward: {index}.5".encode(), 3 + index)
-    add_matches(reports, pattern, b"reward: 1.2e+03", 13)
+        add_matches(reports, pattern, f"steps: {index},000\nreward: {index}.5".encode(), 3 + index, "")
+    add_matches(reports, pattern, b"reward: 1.2e+03", 13, "")
     found = figures(reports)
     assert_right(found)
     assert "1.2e+03" in found["warnings"][0]
@@ -148,8 +150,8 @@ def test_a_pattern_reads_several_lines_and_never_half_a_number():
     [
         ("AverageEpRet\tTotalEnvInteracts\n", "{0}.5\t{0}000\n", "utf-8", True),
         ("steps\tepisodes\telapsed\tmean\tmedian\n", "{0}000\t1\t{0}.25\t{0}.5\t0\n", "utf-8", True),
-        ("Run, steps, and returns\r\n\r\nCumSteps;ReturnAverage\r\n", "{0}.000;{0},5\r\n", "utf-8-sig", True),
-        ('"step", "return", "time"\r', '"{0},000", {0}.5, 0.9\r', "utf-16", False),
+        ("Run, steps, and returns\r\n\r\nCumSteps;ReturnAverage\r\n", "{0}000;{0}.5\r\n", "utf-8-sig", True),
+        ('"step", "return", "time"\r', '"{0},000", {0}.5, 0.9\r', "utf-8", False),
         ("", "# frames  return\n  {0}e3  {0}.5\n", "utf-8", False),
     ],
 )
@@ -177,13 +179,74 @@ def test_a_buffered_file_needs_its_own_times_and_loses_an_unfinished_row(tmp_pat
     ("header", "row"),
     [
         ("seeds 1,2\nsteps\treturn\n", "{0}000\t{0}.500\n"),
-        ("version 1.2\nsteps;return\n", "{0}000;{0},500\n"),
-        ("steps;return;date\n", "{0}000;{0},500;31.12.2020\n"),
+        ("steps\treturn\thidden\n", "{0}000\t{0}.500\t64,64\n"),
+        ("steps return lr\n", "{0}000 {0}.500 0,5\n"),
         ("steps\treturn\n", "{0},000\t{0}.500\n"),
+        ("", "steps\treturn\n{0}000\t{0}.5\nsteps\tloss\tlr\n{0}000\t0.25\t0.5,0.1\n"),
     ],
 )
-def test_only_the_numbers_of_the_rows_decide_what_a_comma_means(tmp_path, header, row):
-    assert_right(figures(watched(tmp_path, header, row)))
+def test_a_comma_in_another_cell_changes_no_return(tmp_path, header, row):
+    assert_right(figures(watched(tmp_path, header, row), workers=1))
+
+
+@pytest.mark.parametrize("row", ["{0}000;{0},5\n", "{0}.000;{0},500\n"])
+def test_a_decimal_comma_is_asked_for(tmp_path, row):
+    with pytest.raises(ValueError, match="--decimal-mark"):
+        watched(tmp_path, "steps;return\n", row)
+    assert_right(figures(watched(tmp_path, "steps;return\n", row, decimal_mark=",")))
+
+
+def test_a_return_in_brackets_is_not_read_as_positive(tmp_path):
+    with pytest.raises(ValueError, match=re.escape("(10.5)")):
+        watched(tmp_path, "steps,return\n", "{0}000,({0}.5)\n")
+
+
+def test_the_work_on_alternating_headers_grows_linearly():
+    def calls(repeats):
+        profile = cProfile.Profile()
+        text = "steps\treturn\n1000\t0.5\nsteps\tloss\tlr\n1000\t0.25\t0.5,0.1\n" * repeats
+        assert len(profile.runcall(read_table, text.splitlines(True), "", "").rows) == 2 * repeats
+        return sum(entry.callcount for entry in profile.getstats())
+
+    assert calls(1000) < 11 * calls(100)
+
+
+@pytest.mark.parametrize(
+    ("empty", "episodes", "last_steps"),
+    [
+        ({10}, 0, 9000),
+        ({8, 9, 10}, 0, 7000),
+        ({4, 10}, "", 9000),
+        ({10}, 2, None),
+        ({1, 7, 8, 9, 10}, "", None),
+    ],
+)
+def test_iterations_without_an_episode_end_the_curve_but_a_divergence_voids_it(empty, episodes, last_steps):
+    reports = Reports()
+    for index in ITERATIONS:
+        cells = ("nan", episodes) if index in empty else (index, 2)
+        reports.add_row(1000 * index, 3 + index, {"episode_reward_mean": cells[0], "episodes_this_iter": cells[1]})
+    found = figures(reports)
+    if last_steps:
+        assert [point["training_return"] for point in found["curve"]] == sorted(set(ITERATIONS) - empty)
+        assert found["curve"][-1]["steps"] == last_steps and not found["warnings"]
+    else:
+        assert not found["curve"] and found["warnings"]
+
+
+def test_a_long_log_is_thinned_evenly():
+    reports = Reports()
+    for steps in range(1, 160_001):
+        reports.add_row(steps, steps / 16_000, {"return": steps})
+    curve = figures(reports)["curve"]
+    (gap,) = {after["steps"] - before["steps"] for before, after in pairwise(curve)}
+    assert curve[0]["steps"] <= gap < 200 and curve[-1]["steps"] == 160_000
+
+
+def test_a_log_beyond_the_limit_on_values_is_refused(monkeypatch):
+    monkeypatch.setattr("prl.study.command.reports._MOST_POINTS", 9)
+    with pytest.raises(ValueError, match="9 values"):
+        best_source(lines('{"steps": N000}'), [], "")
 
 
 @pytest.mark.parametrize("header", ["steps,return\n", "steps,return\n0,0\n"])
@@ -215,7 +278,7 @@ def test_files_of_single_workers_do_not_hide_the_main_log(tmp_path):
         (tmp_path / f"worker{worker}.csv").write_text("step,loss\n1,0\n2,0\n")
         os.utime(tmp_path / f"worker{worker}.csv", (0, LAUNCH + 5))
     with pytest.raises(ValueError, match="overlap"):
-        ProgressFiles(tmp_path, LAUNCH).read("", 13, False)
+        ProgressFiles(tmp_path, LAUNCH, "worker*.csv").read("", 13, False)
     assert_right(figures(watched(tmp_path, "steps,return\n", "{0}000,{0}.5\n")))
 
 
@@ -234,7 +297,7 @@ def test_files_of_single_workers_do_not_hide_the_main_log(tmp_path):
 )
 def test_no_group_takes_a_part_of_a_number_unless_the_pattern_asks_for_it(pattern, line, is_read):
     reports = Reports()
-    add_matches(reports, re.compile(pattern), line.encode(), 1)
+    add_matches(reports, re.compile(pattern), line.encode(), 1, "")
     assert (reports.counts, reports.unread_lines) == (({100}, 0) if is_read else (set(), 1))
 
 

@@ -2,6 +2,7 @@
 
 import io
 import os
+from contextlib import nullcontext
 from types import SimpleNamespace
 
 import gymnasium
@@ -11,6 +12,7 @@ from test_command_reports import LAUNCH
 
 from prl.records import has_unit
 from prl.report.estimates.target_window import is_hidden_by_rounding, window_of
+from prl.study.command.monitor import check_sum
 from prl.study.command.printed import PrintedTables
 from prl.study.command.progress_files import ProgressFiles
 from prl.study.command.reports import Reports
@@ -87,6 +89,54 @@ def test_the_episodes_of_an_earlier_run_are_not_counted(tmp_path, clock):
     clock.now = LAUNCH + 1
     train(monitored([tmp_path], clock, override_existing=False), clock, tmp_path)
     assert_right(read(tmp_path))
+
+
+def test_a_second_stage_that_appends_to_the_file_follows_the_first(tmp_path, clock):
+    files = ProgressFiles(tmp_path, LAUNCH)
+    for episode in range(1, 41):
+        if episode in (1, 21):
+            writer = monitor.ResultsWriter(str(tmp_path), {"t_start": LAUNCH + 3}, override_existing=episode == 1)
+        writer.write_row({"r": episode, "l": EPISODE_STEPS, "t": ((episode - 1) % 20 + 1) / 20})
+        if episode % 4 == 0:
+            os.utime(tmp_path / "monitor.csv", (0, LAUNCH + 3 + episode / 20))
+            logs = files.read("", 13, False)
+        if episode % 20 == 0:
+            writer.close()
+    found = figures(*logs)
+    assert [point["episode_return"] for point in found["curve"]] == list(range(1, 41))
+    assert found["steps_per_second"] == pytest.approx(1000) and found["counts"]["environment_steps"] == 2000
+
+
+def edit_monitor(folder, old, new):
+    path = folder / "monitor.csv"
+    path.write_text(path.read_text().replace(old, new))
+    os.utime(path, (0, LAUNCH + 5))
+
+
+@pytest.mark.parametrize("game", ["PongNoFrameskip-v4", "ALE/Breakout-v5"])
+def test_the_lengths_of_an_atari_game_have_no_unit(tmp_path, clock, game):
+    train(monitored([tmp_path], clock), clock, tmp_path)
+    edit_monitor(tmp_path, "MountainCar-v0", game)
+    assert not has_unit(read(tmp_path))
+
+
+def test_the_case_of_the_header_does_not_matter(tmp_path, clock):
+    train(monitored([tmp_path], clock), clock, tmp_path)
+    edit_monitor(tmp_path, "r,l,t", "R,L,T")
+    assert_right(read(tmp_path))
+
+
+@pytest.mark.parametrize(
+    ("counts", "agrees"), [([400, 800, 1200, 1600], True), ([400, 800, 400, 800], True), ([200, 400, 600, 800], False)]
+)
+def test_the_sum_may_not_exceed_the_steps_that_the_callback_prints(tmp_path, clock, counts, agrees):
+    train(monitored([tmp_path], clock), clock, tmp_path)
+    (log,) = ProgressFiles(tmp_path, LAUNCH).read("", 13, False)
+    tables = PrintedTables("")
+    for index, count in enumerate(counts, 1):
+        tables.add_lines(f"Eval num_timesteps={count}, episode_reward=-50.00".encode(), 3.06 + 0.4 * index)
+    with nullcontext() if agrees else pytest.raises(ValueError, match="evaluations"):
+        check_sum(log, tables.evaluation_counts)
 
 
 def test_the_monitor_of_an_evaluation_is_not_added_to_the_training(tmp_path, clock):

@@ -211,6 +211,15 @@ def test_a_log_with_two_readings_fails_until_options_settle_it(call, capsys, mon
     assert record["steps_per_second"] == pytest.approx(5000) and record["curve"][-1]["training_return"] == 7
 
 
+def test_the_encoding_and_the_decimal_mark_of_a_table_are_asked_for(call, capsys, monkeypatch):
+    monkeypatch.setattr("prl.study.command.request.REPLICATES", 1)
+    Path("log.sh").write_text(r"printf 'steps;return;seconds\n1;5,5;0,0001\n2;7,5;0,0002\n' | iconv -t $2 > $1/a.csv")
+    assert call("--command=sh log.sh {output} utf-16", "--output", "refused") == 1
+    assert "UTF-8" in "".join(capsys.readouterr())
+    assert call("--command=sh log.sh {output} utf-8", "--decimal-mark=,") == 0
+    assert records("log")[0]["curve"][-1]["training_return"] == 7.5
+
+
 def test_ctrl_c_leaves_no_process_behind(call):
     Path("run.sh").write_text(STUBBORN)
     os.mkfifo("started")
@@ -236,6 +245,7 @@ def test_ctrl_c_leaves_no_process_behind(call):
         (["a", "--steps-factor", "0"], "--steps-factor"),
         (["a", "--steps-factor", "{workers}"], "--steps-factor"),
         (["a", "--steps-tag", "b", "--steps-tag", "c"], "--steps-tag"),
+        (["a", "--decimal-mark", "comma"], "--decimal-mark"),
         (["a", "--log-file", "."], "--log-file"),
         (["a", "--log-file", "b", "--pattern", "(?P<steps>.)"], "--log-file"),
         (["a", "--pattern", "("], "--pattern"),

@@ -31,6 +31,7 @@ _READING = {
     "steps_factor": ("N", "the environment steps for each count in the log, such as 1, 1/4 or {24*workers}"),
     "pattern": ("REGEX", r"read printed lines, as with 'step (?P<steps>\d+) reward (?P<return>\S+)'"),
     "seconds_tag": ("TAG", "the column of a progress file that has the seconds of training so far"),
+    "decimal_mark": ("MARK", "whether the log's numbers have a decimal point (.) or a decimal comma (,)"),
     "log_file": ("NAME", "read only this progress or event file, such as train.csv or 'train/*'"),
 }
 

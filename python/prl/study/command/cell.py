@@ -64,6 +64,8 @@ def check_reading(keys: Mapping[str, Any], knows_workers: bool) -> None:
     steps_factor(factor)
     if has_workers(factor) and not knows_workers:
         raise ValueError("--steps-factor has {workers}, but its command has not: give that command a number")
+    if keys.get("decimal_mark", ".") not in (".", ","):
+        raise ValueError(f"--decimal-mark cannot be '{keys['decimal_mark']}': give . or ,")
     if keys.get("log_file") and not PurePath(keys["log_file"].removeprefix("{output}/") or ".").name:
         raise ValueError("--log-file needs the name of a file, such as train.csv")
     if "pattern" in keys:

@@ -9,15 +9,15 @@ from collections.abc import Sequence
 from itertools import accumulate, pairwise
 from typing import NamedTuple
 
+import numpy as np
+
 from prl.records import UNKNOWN_UNIT
-from prl.study.command.reports import KNOWN, Point, Reports, interpolated, number_in
+from prl.study.command.reports import KNOWN, Point, Reports, number_in
 from prl.study.command.table_text import TOTALS, Row, Table
 
 _PFRL_COLUMNS = ["steps", "episodes", "elapsed", "mean", "median"]
 _CLOCK = re.compile(r"(?i)(\w+/)?(seconds|(wall_|total_|elapsed_)?time|(time_)?elapsed|CumTime \(s\)|time_total_s)")
-_TOTAL = re.compile(r"(?i)(total|global|env).*step|step.*total|timesteps")
 _SHORTEST_IN_WHOLE_SECONDS = 50
-_LEAST_CLOCK_SHARE = 0.5
 _LEAST_RUN_SHARE = 0.02  # A column of minutes spans at most a sixtieth of the run's seconds.
 _SAME_CLOCK_SHARE = 0.98  # Two columns whose spans agree this well are one clock, rounded differently.
 _WHOLE_CLOCK_SHARE = 0.9  # A column that spans less of the writing time than this may time only one phase.
@@ -34,14 +34,6 @@ def _rises(values: Sequence[float]) -> bool:
     return len(values) > 1 and values[0] < values[-1] and all(before <= after for before, after in pairwise(values))
 
 
-def _span(points: Sequence[Point]) -> float:
-    return points[-1].value - points[0].value
-
-
-def _writing_span(points: Sequence[Point]) -> float:
-    return points[-1].seconds - points[0].seconds
-
-
 def start_of_run(rows: list[Row], counter: str, first_length: Length) -> int:
     """The index of this run's first row. A program that appends to its file leaves earlier runs' rows above it."""
     start = 0
@@ -51,16 +43,7 @@ def start_of_run(rows: list[Row], counter: str, first_length: Length) -> int:
     return start
 
 
-def _is_one_run(table: Table, run_seconds: float) -> bool:
-    """Whether a time column shows that all rows are of this run, even where the step count falls."""
-    for name in filter(_CLOCK.fullmatch, table.columns):
-        times = [number_in(row.cells.get(name)) for row in table.rows]
-        if _rises(times) and times[-1] - times[0] <= run_seconds:
-            return True
-    return False
-
-
-def _writing_times(rows: list[Row], counts: list[float], lengths: list[Length]) -> list[float]:
+def writing_times(rows: list[Row], counts: Sequence[float], lengths: list[Length]) -> list[float]:
     """When each row was written. Rows that were first seen together are spread over the time since the file grew."""
     # Rows with the same step count get the same time, and lines that are not rows take no time.
     places = list(accumulate(int(before != count) for before, count in pairwise([0, *counts])))
@@ -71,20 +54,21 @@ def _writing_times(rows: list[Row], counts: list[float], lengths: list[Length]) 
         # Rows at step 0 may have been written before the start-up, so their time is not used.
         if rows_seen and (places[rows_seen - 1] or not any(counts)):
             first_seen.setdefault(places[rows_seen - 1], length.seconds)
-    pairs = list(first_seen.items()) or [(0, lengths[-1].seconds)]
-    return [interpolated(pairs, place) for place in places]
+    first_seen = first_seen or {0: lengths[-1].seconds}
+    return list(map(float, np.interp(places, list(first_seen), list(first_seen.values()))))
 
 
 def _counted_by(counter: str, table: Table, lengths: list[Length], run_seconds: float) -> Reports:
     """Reads the table as a log whose steps are in the column `counter`."""
-    reports = Reports(steps_tag=counter, unit=KNOWN if counter in TOTALS else UNKNOWN_UNIT)
+    reports = Reports(steps_tag=counter, unit=KNOWN if counter.lower() in map(str.lower, TOTALS) else UNKNOWN_UNIT)
     rows = [row for row in table.rows if math.isfinite(number_in(row.cells.get(counter)))]
     start = start_of_run(rows, counter, lengths[0])
-    if start and not _is_one_run(table, run_seconds):
+    # In a file that was never seen growing, a count may also fall within this run.
+    if start and len(lengths) > 1:
         rows = rows[start:]
         reports.warnings.append(f"its file's steps start again in line {rows[0].line}, so earlier rows are omitted")
     counts = [number_in(row.cells[counter]) for row in rows]
-    for row, count, seconds in zip(rows, counts, _writing_times(rows, counts, lengths), strict=True):
+    for row, count, seconds in zip(rows, counts, writing_times(rows, counts, lengths), strict=True):
         if seconds <= run_seconds:
             reports.add_row(count, seconds, row.cells)
             reports.note_mode(row.cells)
@@ -94,32 +78,25 @@ def _counted_by(counter: str, table: Table, lengths: list[Length], run_seconds: 
 def _choose_counter(readings: list[Reports]) -> Reports:
     """Prefers the reading whose step counts rise, as a running total does and an episode's length seldom does."""
     rising = [reading for reading in readings if _rises([point.steps for point in reading.series["steps"]])]
-    if not rising:
-        return readings[0]
-    if all(reading.counts == rising[0].counts for reading in rising):
-        return rising[0]
-    totals = [reading for reading in rising if _TOTAL.search(reading.steps_tag)]
-    largest = max(rising, key=lambda reading: max(reading.counts))
-    if len(totals) == 1 and totals[0] in (rising[0], largest):
-        (total,) = totals
-        names = " and ".join(reading.steps_tag for reading in rising if reading is not total)
-        total.warnings.append(f"prl read the column {total.steps_tag} and passed over {names}: --steps-tag chooses one")
-        return total
-    names = " and ".join(reading.steps_tag for reading in rising)
-    rising[0].question = f"the columns {names} may each be its steps: give --steps-tag one of them"
-    return rising[0]
+    chosen = (rising or readings)[0]
+    if any(reading.counts != chosen.counts for reading in rising[1:]):
+        names = " and ".join(reading.steps_tag for reading in rising)
+        chosen.question = f"the columns {names} may each be its steps: give --steps-tag one of them"
+    return chosen
 
 
-def _may_be_clock(name: str, points: list[Point], run_seconds: float) -> bool:
-    """Whether a column may be the elapsed seconds, rather than durations, another unit or coarsely rounded times."""
+def _clock_span(name: str, points: list[Point], run_seconds: float) -> float:
+    """The seconds that a column covers, or 0 if it may hold durations, another unit or coarsely rounded times."""
     if not _CLOCK.fullmatch(name) or not _rises([point.value for point in points]):
-        return False
-    span = _span(points)
+        return 0
+    span = points[-1].value - points[0].value
     if span < _SHORTEST_IN_WHOLE_SECONDS and all(point.value.is_integer() for point in points):
-        return False
+        return 0
     if span < _LEAST_RUN_SHARE * run_seconds and not name.lower().endswith(("seconds", "(s)", "_s")):
-        return False
-    return _LEAST_CLOCK_SHARE * _writing_span(points) < span <= run_seconds
+        return 0
+    # The trainer's own `seconds` may leave out its evaluations.
+    least_share = 0.5 if name == "seconds" else _WHOLE_CLOCK_SHARE
+    return span if least_share * (points[-1].seconds - points[0].seconds) < span <= run_seconds else 0
 
 
 def _choose_clock(reports: Reports, seconds_tag: str, run_seconds: float) -> str:
@@ -129,28 +106,12 @@ def _choose_clock(reports: Reports, seconds_tag: str, run_seconds: float) -> str
             offered = reports.offered("time|sec|elapsed")
             reports.question = f"it has no column {seconds_tag}: give --seconds-tag one of {offered}"
         return reports.named(seconds_tag)
-    spans = {name: _span(points) for name, points in reports.series.items() if _may_be_clock(name, points, run_seconds)}
-    if not spans:
-        return ""
-    longest = max(spans, key=spans.__getitem__)
-    if min(spans.values()) < _SAME_CLOCK_SHARE * spans[longest]:
+    spans = {name: span for name, points in reports.series.items() if (span := _clock_span(name, points, run_seconds))}
+    if spans and min(spans.values()) < _SAME_CLOCK_SHARE * max(spans.values()):
         names = " and ".join(f"{name} ({span:.3g} s)" for name, span in spans.items())
         question = f"the columns {names} may each be its clock: give --seconds-tag one of them"
         reports.question = "; ".join(filter(None, [reports.question, question]))
-    return longest
-
-
-def _checked_clock(reports: Reports, clock: str, is_trusted: bool) -> str:
-    """Returns `clock`. If it covers only part of the writing time, warns and returns '' unless it `is_trusted`."""
-    points = reports.series[clock]
-    if not 0 <= _span(points) < _WHOLE_CLOCK_SHARE * _writing_span(points):
-        return clock
-    outcome = "the speed leaves out the rest" if is_trusted else "its rows are timed as they were written"
-    reports.warnings.append(
-        f"its column {clock} covers under {_WHOLE_CLOCK_SHARE:.0%} of the time in which its rows were written, "
-        f"so {outcome}: --seconds-tag chooses the column of the seconds so far"
-    )
-    return clock if is_trusted else ""
+    return max(spans, key=spans.__getitem__, default="")
 
 
 def reports_of(table: Table, lengths: list[Length], file_name: str, seconds_tag: str, run_seconds: float) -> Reports:
@@ -160,10 +121,6 @@ def reports_of(table: Table, lengths: list[Length], file_name: str, seconds_tag:
         for name in ("mean", "median"):
             reports.series[f"eval/{name}"] = reports.series.pop(name, [])
     clock = _choose_clock(reports, seconds_tag, run_seconds)
-    if clock:
-        # The writing times of a file that grew in a few large pieces are no better than the column.
-        is_buffered = 2 * len(lengths) < len(reports.counts)
-        clock = _checked_clock(reports, clock, is_trusted=bool(seconds_tag) or clock == "seconds" or is_buffered)
     reports.seconds_tag = clock
     reports.series["seconds"] = reports.series[clock] if clock else []
     reports.source = f"the column {reports.steps_tag} of {file_name}"

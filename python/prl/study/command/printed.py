@@ -5,10 +5,11 @@ from __future__ import annotations
 import math
 import re
 
-from prl.study.command.reports import SB3_STEPS, Reports, number_in, text_lines
+from prl.study.command.reports import SB3_STEPS, Point, Reports, number_in, plain_number, text_lines
 
 _TABLE_ROW = re.compile(r"\| (?P<indent> *)(?P<key>[^|]+)\|(?P<value>[^|]*)\|\s*$")
-_THREE_DIGITS = re.compile(r"-?\d(\.\d\d?)?e\+\d\d")
+_EVALUATION_COUNT = re.compile(rb"Eval num_timesteps=(\d+)")
+_PUNCTUATION = re.compile(r"^[ ,;]+|[ ,;.:!)]+$")
 _REST_OF_NUMBER = re.compile(r"\.?\d*[1-9]|\d|(\.0*)?([eE][+-]?\d|[kM]\b)|,\d{3}\b")
 _WITHIN_NUMBER = re.compile(r"(?<=\d)|(?<=\d\.)|(?<=\d,)\d{3}\b|(?<=\d[eE][+-])|(?<=(?<![\w-])[-\N{MINUS SIGN}])")
 
@@ -16,10 +17,12 @@ _WITHIN_NUMBER = re.compile(r"(?<=\d)|(?<=\d\.)|(?<=\d,)\d{3}\b|(?<=\d[eE][+-])|
 class PrintedTables:
     def __init__(self, steps_tag: str):
         self.reports = Reports(source="printed tables", steps_tag=steps_tag or SB3_STEPS, may_be_rounded=True)
+        self.evaluation_counts: list[Point] = []  # the training's steps, as EvalCallback prints them
         self._section = ""
         self._cells: dict[str, str] = {}
 
     def add_lines(self, lines: bytes, seconds: float) -> None:
+        self.evaluation_counts += [Point(float(count), seconds, 0) for count in _EVALUATION_COUNT.findall(lines)]
         for line in text_lines(lines) if self._cells or b"| " in lines else ():
             if row := _TABLE_ROW.search(line):
                 key = row["key"].strip()
@@ -60,17 +63,12 @@ def _cuts_number(match: re.Match[str], name: str) -> bool:
     return bool(lacks_start or lacks_end)
 
 
-def add_matches(reports: Reports, pattern: re.Pattern[str], lines: bytes, seconds: float) -> None:
+def add_matches(reports: Reports, pattern: re.Pattern[str], lines: bytes, seconds: float, decimal_mark: str) -> None:
     """Adds the pattern's matches to the log. A match without steps belongs to the latest step count."""
-    first_words = re.match(r"\^?([\w :=/-]{3,})", pattern.pattern)
     for line in text_lines(lines):
-        matches = list(pattern.finditer(line))
-        if not matches and first_words and re.search(rf"\b{re.escape(first_words[1])}\s*\d", line):
-            reports.note_unread(line)
-        for match in matches:
-            cells = {name: text for name, text in match.groupdict().items() if text}
-            if any(_THREE_DIGITS.match(text) for name, text in cells.items() if name.endswith("return")):
-                reports.may_be_rounded = True
+        for match in pattern.finditer(line):
+            groups = {name: _PUNCTUATION.sub("", text) for name, text in match.groupdict().items() if text}
+            cells = {name: plain_number(text, decimal_mark, is_count=name == "steps") for name, text in groups.items()}
             cuts_number = any(_cuts_number(match, name) for name in cells)
             if cuts_number or math.isnan(number_in(cells.get("steps", 0))):
                 reports.note_unread(line)

@@ -26,7 +26,7 @@ from __future__ import annotations
 import math
 import textwrap
 from collections.abc import Sequence
-from itertools import pairwise
+from itertools import pairwise, takewhile
 from statistics import fmean, median
 
 from prl.records import REPEATED_COUNTS, UNKNOWN_UNIT, Record, has_unit, return_key
@@ -34,6 +34,8 @@ from prl.study.command.reports import EPISODE_TAG, KNOWN, MONITOR_TAG, STATED, P
 
 _AVERAGED_EPISODES = 100  # as in Stable-Baselines3 and Sample Factory
 _OF_SINGLE_EPISODES = (EPISODE_TAG, MONITOR_TAG)
+# These columns of RLlib and rlpyt count the episodes that ended in an iteration.
+_EPISODE_COUNTS = ("episodes_this_iter", "num_episodes", "NewCompletedTrajs")
 _PRINTED_DIGITS = 3  # the significant digits of a number in Stable-Baselines3's tables
 _CURVE_POINTS = 1000
 _BURST_SECONDS = 0.02
@@ -53,7 +55,8 @@ _UNITS = {
 }
 UNIT_ADVICE = (
     "Add `--steps-factor 1` if the counts are the environment steps of all workers, or `--steps-factor '{workers}'` if "
-    "they are one worker's. Iterations need a factor like `'{24*workers}'`, and `--steps-tag` names another counter."
+    "they are one worker's. Iterations need a factor like `'{24*workers}'`, and the frames in an Atari game's "
+    "monitor.csv need `--steps-factor 1/4`. `--steps-tag` names another counter."
 )
 
 
@@ -161,22 +164,35 @@ def _late_speed(points: Sequence[Point], warnings: list[str]) -> Record:
     return {}
 
 
+def _finite_returns(reports: Reports, tag: str) -> list[Point]:
+    """The returns that are numbers, or none if the run may have diverged.
+
+    Trainers also log NaN where no episode ended. So NaN at the end counts as such a gap if the log counts no episode
+    there, or if it had as many gaps before.
+    """
+    text = reports.not_numbers.get(tag, "")
+    episodes = [point for name in _EPISODE_COUNTS for point in reports.series.get(reports.named(name), ())]
+    no_episode = {point.steps for point in episodes if point.value == 0}
+    points = [point for point in reports.series[tag] if math.isfinite(point.value) or point.steps not in no_episode]
+    finite = [point for point in points if math.isfinite(point.value)]
+    ending = list(takewhile(lambda point: not math.isfinite(point.value), reversed(points)))
+    gaps = len(points) - len(finite) - len(ending)
+    if len(ending) > gaps or any(math.isinf(point.value) for point in ending):
+        cause = f"it reported '{text}', which is no number" if text else "it may have diverged"
+        reports.warnings.append(f"its last return is not a finite number, so it has no returns: {cause}")
+        return []
+    if text:
+        reports.warnings.append(f"returns that are no numbers were left out, such as '{text}'")
+    return finite
+
+
 def _returns(reports: Reports, tag: str) -> list[tuple[Point, float]]:
     """The thinned learning curve. Each item has the point that is compared with a target, and the return to plot.
 
     A point's value is the mean of the returns since the previous point.
     """
-    points = reports.series[tag]
-    _check_rising("steps", [point.steps for point in points])
-    finite = [point for point in points if math.isfinite(point.value)]
-    text = reports.not_numbers.get(tag)
-    if points and not math.isfinite(points[-1].value):
-        cause = f"it reported '{text}', which is no number" if text else "it may have diverged"
-        reports.warnings.append(f"its last return is not a finite number, so it has no returns: {cause}")
-        return []
-    if len(finite) < len(points):
-        example = f", such as '{text}'" if text else ""
-        reports.warnings.append(f"returns that are not finite numbers were left out{example}")
+    _check_rising("steps", [point.steps for point in reports.series[tag]])
+    finite = _finite_returns(reports, tag)
     length = _AVERAGED_EPISODES if tag in _OF_SINGLE_EPISODES else 1
     kept = []
     values = [point.value for point in finite]

@@ -9,9 +9,9 @@ from contextlib import suppress
 from pathlib import Path
 
 from prl.study.command.columns import Length, reports_of
-from prl.study.command.monitor import check_one_writer, episodes_of, summed
+from prl.study.command.monitor import episodes_of, summed
 from prl.study.command.reports import Reports, changed_files, is_evaluation_file, joined, matches_whole, selected
-from prl.study.command.table_text import MOST_BYTES, read_table, text_of
+from prl.study.command.table_text import MOST_BYTES, lines_of, read_table
 
 _NAMES = r"(?i)\.(csv|tsv|txt|log|dat)$"
 _CLOCK_TICK_SECONDS = 0.02  # A file's time comes from a coarse clock, which lags.
@@ -24,7 +24,7 @@ class ProgressFiles:
     def __init__(
         self, root: Path, started_at: float, log_file: str = "", prefix: str = "", skipped: Path | None = None
     ):
-        """`prefix` is how --log-file names the root. The files below `skipped` belong to another watcher."""
+        """`prefix` is how --log-file names the root. `skipped` is the run's own folder, if the root is a shared one."""
         self._prefix = prefix
         self._skipped = skipped
         self._root = root
@@ -40,35 +40,31 @@ class ProgressFiles:
 
     def names(self) -> dict[Path, str]:
         """The files that are read, each with the value of --log-file that selects it."""
-        paths = selected(list(self._lengths), self._root, self._log_file)
+        paths = selected(list(self._lengths), self._root, self._log_file, is_shared=bool(self._skipped))
         return {path: f"{self._prefix}{path.relative_to(self._root)}" for path in paths}
 
     def measure(self) -> None:
         """Notes each file's length in lines. Bytes would mislead, as loggers rewrite a file that gains a column."""
         for path, lengths in list(self._lengths.items()):
             with suppress(OSError):
-                status = path.stat()
-                seconds = status.st_mtime - self._started_at
-                if status.st_size > MOST_BYTES:
-                    lengths.clear()
-                elif not lengths or seconds > lengths[-1].seconds:
-                    lines = text_of(path).removesuffix("\n").count("\n") + 1
+                seconds = path.stat().st_mtime - self._started_at
+                if not lengths or seconds > lengths[-1].seconds:
+                    lines = len(lines_of(path))
                     if not lengths or lines > lengths[-1].lines:
                         lengths.append(Length(lines, seconds))
 
-    def _sum_of(self, pieces: list[Reports], pattern: str, until_seconds: float) -> Reports:
-        # A message offers the pattern even for one file, since a run with more workers has more files.
-        is_chosen = self._log_file and len(pieces) == 1
-        log = summed(pieces, pieces[0].file if is_chosen else pattern, until_seconds)
-        doubt = "the steps and the speed are those of the evaluations, not of the training"
-        if log.is_evaluation and self._log_file:
-            log.warnings.append(f"in {log.file}, {doubt}")
-        elif log.is_evaluation:
-            log.question = f"{doubt}: log the training too, or give this file to --log-file"
-        return log
+    def _monitor_pattern(self, path: Path, file: str) -> str:
+        """The value of --log-file that selects the monitor files which are summed with this one."""
+        if matches_whole(path, self._root, self._log_file):
+            return self._log_file.replace(f"{self._root}/", self._prefix)
+        # In a shared folder, run1/ and run2/ may be two trainings as well as two environments.
+        folder = file.removesuffix(path.name) if self._skipped else ""
+        return folder + re.sub(r"\d+", "[0-9]*", file.removeprefix(folder))
 
-    def read(self, steps_tag: str, until_seconds: float, was_stopped: bool, seconds_tag: str = "") -> list[Reports]:
-        """Reads the logs, and joins files whose names differ only in digits. Raises ValueError if all overlap."""
+    def read(
+        self, steps_tag: str, until_seconds: float, was_stopped: bool, seconds_tag: str = "", decimal_mark: str = ""
+    ) -> list[Reports]:
+        """Reads the logs. Files of --log-file whose names differ only in digits are one log. Raises ValueError."""
         self.search(math.inf)
         self.measure()
         logs: dict[tuple[str, bool], list[Reports]] = defaultdict(list)
@@ -80,36 +76,30 @@ class ProgressFiles:
             if not measured or not path.is_file():
                 continue
             lengths = [Length(lines, max(earliest, seconds)) for lines, seconds in measured]
-            lines = text_of(path).split("\n")
-            if was_stopped:
+            lines = lines_of(path)
+            if was_stopped and lines and not lines[-1].endswith("\n"):
                 lines.pop()  # An unfinished line may end within a number.
-            table = read_table(lines, steps_tag)
+            table = read_table(lines, steps_tag, decimal_mark)
             is_evaluation = is_evaluation_file(path, self._root)
             if table.is_monitor:
-                piece = episodes_of(table, lines[0], lengths, self._started_at)
-                check_one_writer(table, lines, piece)
-                is_named = matches_whole(path, self._root, self._log_file)
-                pattern = self._log_file if is_named else re.sub(r"\d+", "[0-9]*", file)
-                monitors[pattern.replace(f"{self._root}/", self._prefix), is_evaluation].append(piece)
+                piece = episodes_of(table, lines, lengths, self._started_at)
+                if is_evaluation and not self._log_file:
+                    piece.question = "the steps are those of evaluations: log the training too, or give --log-file"
+                monitors[self._monitor_pattern(path, file), is_evaluation].append(piece)
             elif table.rows or table.unread:
                 piece = reports_of(table, lengths, file, seconds_tag, until_seconds)
-                logs[re.sub(r"\d+", "", path.name), is_evaluation].append(piece)
+                logs[re.sub(r"\d+", "", path.name) if self._log_file else file, is_evaluation].append(piece)
             else:
                 continue
             piece.file = file
             piece.is_evaluation = is_evaluation
+            piece.is_shared = bool(self._skipped)
             piece.repeated_columns = table.repeated_columns
+            if path.stat().st_size > MOST_BYTES:
+                piece.question = f"there are more than the {MOST_BYTES >> 20} MiB that prl reads: log less often"
+            elif table.open_quote and not was_stopped:
+                piece.question = f"the quotation mark in line {table.open_quote} is not closed: close or omit it"
             for line in table.unread:
                 piece.note_unread(line)
-        found = [self._sum_of(pieces, pattern, until_seconds) for (pattern, _), pieces in monitors.items()]
-        errors = []
-        overlapping = []
-        for pieces in logs.values():
-            try:
-                found.append(joined(pieces, "progress files", ["steps"]))
-            except ValueError as error:
-                errors.append(error)
-                overlapping += [piece for piece in pieces if piece.return_tag("")]
-        if errors and not any(len(log.counts) > 1 for log in found):
-            raise errors[0]
-        return found + overlapping
+        sums = [summed(pieces, pattern, until_seconds) for (pattern, _), pieces in monitors.items()]
+        return sums + [joined(pieces, "progress files", ["steps"]) for pieces in logs.values()]

@@ -8,6 +8,7 @@ import json
 import math
 import os
 import re
+import stat
 import struct
 from bisect import bisect_left
 from collections import defaultdict
@@ -17,6 +18,8 @@ from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from pathlib import Path
 from typing import Any, NamedTuple
+
+import numpy as np
 
 from prl.records import UNKNOWN_UNIT
 from prl.study.planning.configuration import whole_number
@@ -36,10 +39,14 @@ RETURN_TAGS = (
 SB3_STEPS = "time/total_timesteps"
 # Only the steps and times of these tags are used. Unlike the ends of episodes, they mark whole training iterations.
 _CLOCK_TAGS = ("charts/SPS", "time/fps", "perf/_fps", "time/steps_per_second")
-_MOST_POINTS = 100_000
+_MOST_POINTS = 5_000_000
 _MOST_TAGS = 12
 _COLOUR = re.compile(r"\x1b\[[\d;]*m")
-_THOUSANDS = re.compile(r"-?[1-9]\d{0,2}([,'\s]\d{3})+(\.\d*)?")
+_THOUSANDS = re.compile(r"[-+]?[1-9]\d{0,2}([,'\s]\d{3})+(\.\d*)?")
+_SWAPPED_MARKS = str.maketrans(",.", ".,")
+_ONE_COMMA = re.compile(r"[-+]?\d+,\d+")
+# 1,250 may be 1.25, and a spreadsheet's (2.5) is negative.
+AMBIGUOUS_NUMBER = re.compile(r"\(\d.*|[-+]?[\d.]+,\d+([eE][-+]?\d+)?")
 _EVALUATION = re.compile("(?i:(?<![a-z])(eval|test|valid|val(?![a-z])))|Eval|Test")
 _MODE = re.compile("(?i)(?P<training>train(ing)?)|(?P<evaluation>eval(uation)?|test(ing)?|val(id|idation)?)")
 _JSON = json.JSONDecoder(parse_int=float)
@@ -77,7 +84,8 @@ class Reports:
     tags_by_mode: dict[str, set[str]] = field(default_factory=dict)
     question: str = ""  # what the user must settle before this log can be used
     may_be_rounded: bool = False  # whether its returns may have only three digits, as in 4.8e+03
-    not_numbers: dict[str, str] = field(default_factory=dict)  # by tag, the first value that was no number
+    not_numbers: dict[str, str] = field(default_factory=dict)  # by tag, a value that was no number
+    is_shared: bool = False  # whether another program may have written it
 
     @property
     def counts(self) -> set[float]:
@@ -89,14 +97,16 @@ class Reports:
 
     def add(self, tag: str, point: Point) -> None:
         points = self.series[tag]
-        if len(points) >= _MOST_POINTS:
-            del points[1::2]
-        points.append(point)
+        if len(points) < _MOST_POINTS:
+            points.append(point)
+        else:
+            self.question = f"{tag} has more than the {_MOST_POINTS:,} values that prl reads: log less often"
 
     def add_cell(self, tag: str, steps: float, seconds: float, value: Any) -> None:
         number = number_in(value)
-        if math.isnan(number) and "nan" not in str(value).lower():
-            self.not_numbers.setdefault(tag, printable(str(value))[:_QUOTED_CHARACTERS])
+        is_text = not math.isfinite(number) and "nan" not in str(value).lower()
+        if is_text and (tag not in self.not_numbers or AMBIGUOUS_NUMBER.fullmatch(str(value))):
+            self.not_numbers[tag] = printable(str(value))[:_QUOTED_CHARACTERS]
         self.add(tag, Point(steps, seconds, number))
 
     def add_row(self, steps: float, seconds: float, cells: Mapping[str, Any]) -> None:
@@ -184,11 +194,22 @@ def matches_whole(path: Path, root: Path, log_file: str) -> bool:
     return bool(log_file) and (path == root / log_file or path.match(os.path.join(glob.escape(str(root)), log_file)))
 
 
-def selected(paths: Iterable[Path], root: Path, log_file: str) -> list[Path]:
-    """The files whose whole path below the root matches --log-file, or else those whose path ends in a match."""
+def _open_for_writing() -> Iterator[str]:
+    for link in glob.glob("/proc/[0-9]*/fd/*"):
+        with suppress(OSError):
+            if os.lstat(link).st_mode & stat.S_IWUSR:
+                yield os.readlink(link)
+
+
+def selected(paths: Iterable[Path], root: Path, log_file: str, is_shared: bool = False) -> list[Path]:
+    """The files whose whole path below the root matches --log-file, or else those whose path ends in a match.
+
+    In a shared folder, a file that is still open for writing after the run is another program's.
+    """
     paths = sorted(paths)
     whole = [path for path in paths if matches_whole(path, root, log_file)]
-    return whole or [path for path in paths if path.match(log_file or "*")]
+    of_others = set(_open_for_writing()) if paths and is_shared else set()
+    return whole or [path for path in paths if path.match(log_file or "*") and str(path.resolve()) not in of_others]
 
 
 def text_lines(lines: bytes) -> list[str]:
@@ -199,26 +220,24 @@ def printable(line: str) -> str:
     return "".join(filter(str.isprintable, line))
 
 
+def plain_number(text: str, decimal_mark: str, is_count: bool) -> str:
+    """Writes a number with a decimal point and without thousands separators, unless its one comma may be either."""
+    text = text.replace("\N{MINUS SIGN}", "-")
+    if decimal_mark == ",":
+        text = text.translate(_SWAPPED_MARKS)
+    if _THOUSANDS.fullmatch(text) and (decimal_mark or is_count or not _ONE_COMMA.fullmatch(text)):
+        return re.sub(r"[,'\s]", "", text)
+    return text
+
+
 def number_in(value: Any) -> float:
-    """Parses a number such as 4096, 4,096 or 4k, ignoring punctuation around it. Anything else gives NaN."""
+    """Parses a number such as 4096, 4e3 or 4k. Anything else gives NaN."""
     with suppress(TypeError, ValueError):
         return float(value)
-    text = str(value).lstrip(" ,;(").rstrip(" ,;.:!)").replace("\N{MINUS SIGN}", "-")
-    if _THOUSANDS.fullmatch(text):
-        text = re.sub(r"[,'\s]", "", text)
-    with suppress(ValueError, ArithmeticError):
-        count = whole_number(text)
-        return float(text if count is None else count)
+    with suppress(ArithmeticError):
+        if (count := whole_number(str(value))) is not None:
+            return float(count)
     return math.nan
-
-
-def interpolated(pairs: Sequence[tuple[float, float]], place: float) -> float:
-    """Interpolates linearly between sorted (x, y) pairs at x = `place`. Beyond their ends, it gives the nearest y."""
-    index = bisect_left(pairs, (place,))
-    if index in (0, len(pairs)):
-        return pairs[min(index, len(pairs) - 1)][1]
-    (left, low), (right, high) = pairs[index - 1 : index + 1]
-    return low + (high - low) * (place - left) / (right - left)
 
 
 def joined(pieces: Sequence[Reports], files: str, tags: Sequence[str] = ()) -> Reports:
@@ -226,6 +245,8 @@ def joined(pieces: Sequence[Reports], files: str, tags: Sequence[str] = ()) -> R
     whole = replace(max(pieces, key=lambda piece: piece.unread_lines), series=defaultdict(list))
     whole.unread_lines = sum(piece.unread_lines for piece in pieces)
     whole.question = max(piece.question for piece in pieces)
+    whole.is_shared = any(piece.is_shared for piece in pieces)
+    whole.not_numbers = {tag: text for piece in pieces for tag, text in piece.not_numbers.items()}
     for tag in dict.fromkeys(tag for piece in pieces for tag in piece.series):
         parts = sorted(piece.series[tag] for piece in pieces if piece.series[tag])
         for before, after in pairwise(parts if tag in tags else ()):
@@ -291,11 +312,12 @@ def _scalars(event: Any) -> Iterator[tuple[str, float]]:
 
 def _recounted(points: Sequence[Point], counter: Sequence[Point]) -> Iterator[Point]:
     """Replaces each point's steps by the counter's value. Tags may count differently, so they are matched by time."""
-    counts = [(count.seconds, count.value) for count in counter]
-    for point in points:
-        index = bisect_left(counts, (point.seconds,))
+    times = [count.seconds for count in counter]
+    estimates = np.interp([point.seconds for point in points], times, [count.value for count in counter]).round()
+    for point, estimate in zip(points, estimates.tolist(), strict=True):
+        index = bisect_left(times, point.seconds)
         beside = [count.value for count in counter[max(0, index - 1) : index + 1] if count.steps == point.steps]
-        yield point._replace(steps=beside[-1] if beside else round(interpolated(counts, point.seconds), 0))
+        yield point._replace(steps=beside[-1] if beside else estimate)
 
 
 def read_events(
@@ -314,14 +336,14 @@ def read_events(
     pieces = []
     warnings: list[str] = []
     # Some file systems round a file's time down to a second or two.
-    for path in selected(changed_files(root, started_at - 2, "tfevents"), root, log_file):
+    for path in selected(changed_files(root, started_at - 2, "tfevents"), root, log_file, is_shared=bool(processes)):
         writer = _WRITER.search(path.name)
-        is_foreign = processes and writer and int(writer[1]) not in processes
-        if is_foreign:
+        if processes and writer and int(writer[1]) not in processes:
             continue
         file = str(path.relative_to(root))
         pieces.append(Reports(are_printed=False, warnings=warnings, unit=UNKNOWN_UNIT, file=file))
         pieces[-1].is_evaluation = is_evaluation_file(path, root)
+        pieces[-1].is_shared = bool(processes) and not writer
         for event in _events(path, warnings):
             # TensorFlow gives a file's first event a time in whole seconds.
             if event.wall_time < (math.floor(started_at) if event.file_version else started_at):

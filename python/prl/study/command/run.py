@@ -16,9 +16,10 @@ from pathlib import Path
 
 from prl.launcher import stop_by_signals
 from prl.output_file import replace_file
-from prl.records import COMMAND, SCHEMA_VERSION, Record
+from prl.records import COMMAND, SCHEMA_VERSION, UNKNOWN_UNIT, Record
 from prl.redaction import redacted_message, secrets_in, without_words
 from prl.study.command.cell import steps_factor
+from prl.study.command.monitor import check_sum
 from prl.study.command.printed import PrintedTables, add_matches
 from prl.study.command.process import TRACEBACK, Launch
 from prl.study.command.progress import figures_of
@@ -52,6 +53,7 @@ def _parse_arguments() -> argparse.Namespace:
     parser.add_argument("--steps-tag", default="")
     parser.add_argument("--seconds-tag", default="")
     parser.add_argument("--log-file", default="")
+    parser.add_argument("--decimal-mark", default="")
     parser.add_argument("--steps-factor", type=steps_factor)
     parser.add_argument("--pattern", type=re.compile)
     return parser.parse_args()
@@ -95,10 +97,10 @@ def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[L
 
     def on_lines(lines: bytes, seconds: float) -> None:
         if options.pattern:
-            add_matches(printed, options.pattern, lines, seconds)
+            add_matches(printed, options.pattern, lines, seconds, options.decimal_mark)
         elif not options.log_file:
             printed.add_lines(options.return_tag, lines, seconds)
-            tables.add_lines(lines, seconds)
+        tables.add_lines(lines, seconds)
 
     launch = Launch(on_lines)
     log_file = _anchored(options.log_file, output)
@@ -117,24 +119,29 @@ def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[L
         raise ValueError(f"it ended with {ending}: {_last_words(launch)}")
     events = partial(read_events, steps_tag=options.steps_tag, log_file=log_file)
     window = (launch.started_at, launch.seconds, options.return_tag)
-    file_options = (options.steps_tag, launch.seconds, launch.status is None, options.seconds_tag)
-    readers: list[Reader] = [
-        lambda: [events(output, *window) or events(Path.cwd(), *window, launch.processes)],
-        lambda: own_files.read(*file_options),
-        lambda: [tables.reports],
+    file_options = (options.steps_tag, launch.seconds, launch.status is None, options.seconds_tag, options.decimal_mark)
+    below_output: list[Reader] = [lambda: [events(output, *window)], lambda: own_files.read(*file_options)]
+    elsewhere: list[Reader] = [
+        lambda: [events(Path.cwd(), *window, launch.processes)],
+        lambda: [] if options.log_file else [tables.reports],
         lambda: other_files.read(*file_options),
     ]
-    reports = best_source(printed, [] if options.pattern else readers, options.return_tag)
+    if options.pattern:
+        below_output = elsewhere = []
+    reports = best_source(printed, below_output, options.return_tag, elsewhere)
     if options.steps_tag and not reports.counts:
         reports.warnings.append(f"no count was found under the name {options.steps_tag}")
-    if options.log_file and not reports.counts:
-        if names := " and ".join((own_files.names() | other_files.names()).values()):
-            reports.warnings.append(f"prl found no table with a header and a column of steps in {names}")
-        else:
+    if not reports.counts and not options.pattern:
+        files = own_files.names() | (other_files.names() if options.log_file else {})
+        if names := " and ".join(files.values()):
+            reports.warnings.append(f"prl found no table in UTF-8 with a header and a column of steps in {names}")
+        elif options.log_file:
             reports.warnings.append(f"it wrote no log that matches --log-file {options.log_file}")
     if options.seconds_tag and not (reports.file and reports.are_printed):
         reports.warnings.append(f"--seconds-tag names a column of a progress file, but prl read {reports.source}")
     settle_unit(reports, bool(options.steps_tag or options.pattern), options.steps_factor, options.workers)
+    if reports.is_monitor and reports.unit != UNKNOWN_UNIT and tables.evaluation_counts:
+        check_sum(reports, tables.evaluation_counts)
     return launch, reports
 
 

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 import re
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
-from itertools import chain
+from itertools import groupby
+from pathlib import PurePath
 from statistics import fmean, median_high
 
 from prl.records import REPEATED_COUNTS, UNKNOWN_UNIT
-from prl.study.command.reports import KNOWN, SB3_STEPS, STATED, Point, Reports
+from prl.study.command.reports import AMBIGUOUS_NUMBER, KNOWN, SB3_STEPS, STATED, Point, Reports
 
 Reader = Callable[[], Iterable[Reports | None]]
-_RETURN_LIKE = re.compile("(?i)return|rew|score")
 
 
 def _preference(log: Reports, return_tag: str) -> tuple[bool, bool, bool]:
@@ -29,71 +29,60 @@ def _content(log: Reports, return_tag: str) -> tuple[str, list[tuple[float, str]
     return log.return_kind(tag), values
 
 
-def _is_progress_file(log: Reports) -> bool:
-    return bool(log.file) and (log.are_printed or log.is_monitor)
+def _is_rival(log: Reports, best: Reports, are_siblings: bool, return_tag: str) -> bool:
+    """Whether the log fits as well as the best, or may be of another training. Siblings have one reader."""
+    if not log.file or _content(log, return_tag) == _content(best, return_tag):
+        return False
+    if best.is_shared and log.return_tag(return_tag) and PurePath(log.file).parent != PurePath(best.file).parent:
+        return True
+    return are_siblings and _preference(log, return_tag) == _preference(best, return_tag)
 
 
-def _passed_over(best: Reports, logs: Sequence[Reports], return_tag: str) -> list[Reports]:
-    """The other progress files that may hold returns, if the best log is a progress file too."""
-    if not _is_progress_file(best):
-        return []
-    # Stable-Baselines3's progress.csv summarises its monitor files.
-    sums_up_monitors = best.steps_tag == SB3_STEPS
-    others = [log for log in logs if _is_progress_file(log) and not (log.is_monitor and sums_up_monitors)]
-    others = [log for log in others if _content(log, return_tag) != _content(best, return_tag)]
-    return [log for log in others if log.return_tag(return_tag) or any(map(_RETURN_LIKE.search, log.series))]
+def _answered(log: Reports, return_tag: str) -> Reports:
+    """Returns the log, or raises ValueError with what the user must settle first."""
+    place = f"in {log.file or log.source}"
+    tag = log.return_tag(return_tag)
+    if log.question:
+        raise ValueError(f"{place}, {log.question}")
+    if repeated := log.repeated_columns & {log.steps_tag, log.seconds_tag, tag} - {""}:
+        raise ValueError(f"{place}, columns that differ share the name {' and '.join(sorted(repeated))}: rename one")
+    if AMBIGUOUS_NUMBER.fullmatch(text := log.not_numbers.get(tag, "")):
+        advice = "log a minus sign or no brackets" if text[0] == "(" else "give --decimal-mark . or --decimal-mark ,"
+        raise ValueError(f"{place}, the return '{text}' can be read in two ways: {advice}")
+    return log
 
 
-def _check_one_reading(best: Reports, siblings: Sequence[Reports], return_tag: str) -> None:
-    """Raises ValueError if another file that the same reader found fits as well, or another column."""
-    rivals = [log for log in siblings if log.file and _preference(log, return_tag) == _preference(best, return_tag)]
-    if any(_content(log, return_tag) != _content(best, return_tag) for log in rivals):
-        names = " and ".join(log.file for log in rivals)
-        raise ValueError(f"the files {names} may each be its log: give --log-file one of them")
-    if best.question:
-        raise ValueError(f"in {best.file}, {best.question}")
-    if repeated := best.repeated_columns & {best.steps_tag, best.seconds_tag, best.return_tag(return_tag)} - {""}:
-        names = " and ".join(sorted(repeated))
-        raise ValueError(f"in {best.file}, columns that differ share the name {names}: give each its own name")
+def best_source(
+    printed: Reports, readers: Sequence[Reader], return_tag: str, other_readers: Sequence[Reader] = ()
+) -> Reports:
+    """The printed lines if their steps advance, or else the first log that has the returns. Raises ValueError.
 
-
-def best_source(printed: Reports, readers: Sequence[Reader], return_tag: str) -> Reports:
-    """The printed lines if their steps advance, or else the first log that has the returns. Raises ValueError."""
+    `readers` read below {output}. A log that may be another program's is read only if the run has none of its own.
+    """
     if len(printed.counts) > 1:
-        return printed
-    found = [printed]
-    usable_by_reader = []
-    errors = []
-    for read in readers:
+        return _answered(printed, return_tag)
+    found: list[tuple[Reader, Reports]] = []
+    errors: dict[Reader, ValueError] = {}
+    for read in (*readers, *other_readers):
         try:
-            logs = list(filter(None, read()))
+            found += [(read, log) for log in read() if log]
         except ValueError as error:
-            errors.append(error)
-        else:
-            found += logs
-            usable_by_reader.append([log for log in logs if len(log.counts) > 1])
-    usable = list(chain(*usable_by_reader))
-    if errors and not usable:
-        raise errors[0]
-    if not usable:
-        nearest = max(found, key=lambda log: (len(log.counts), log.unread_lines))
-        if nearest.question and nearest.unread_lines:
-            raise ValueError(f"in {nearest.file}, {nearest.question}")
-        return nearest
-    best = max(usable, key=lambda log: _preference(log, return_tag))
-    if best.is_evaluation and not best.return_tag(return_tag):
-        # The training's own file times the same steps better.
-        same = [log for log in usable if _content(log, return_tag) == _content(best, return_tag)]
-        best = min(same, key=lambda log: log.is_evaluation)
-    siblings = next(logs for logs in usable_by_reader if best in logs)
-    others = _passed_over(best, usable, return_tag)
-    # A file of evaluations is checked against the files of all folders, and not only against those of its own.
-    _check_one_reading(best, [best, *others] if best.is_evaluation and others else siblings, return_tag)
-    if others:
-        names = " and ".join(log.file for log in others)
-        best.warnings.append(f"prl read {best.file} and passed over {names}: --log-file chooses the log")
+            errors[read] = error
+    logs = [(read, log) for read, log in found if len(log.counts) > 1]
+    own = [(read, log) for read, log in logs if not log.is_shared]
+    if own or errors.keys() & readers:
+        logs = own
+    if errors and not logs:
+        raise next(iter(errors.values()))
+    if not logs:
+        nearest = max([printed, *(log for _, log in found)], key=lambda log: (len(log.counts), log.unread_lines))
+        return _answered(nearest, return_tag)
+    reader, best = max(logs, key=lambda pair: (_preference(pair[1], return_tag), not pair[1].is_evaluation))
+    if rivals := [log.file for read, log in logs if _is_rival(log, best, read == reader, return_tag)]:
+        raise ValueError(f"the files {' and '.join([best.file, *rivals])} may each be its log: choose with --log-file")
+    _answered(best, return_tag)
     # Another log of the same run proves the unit if it has the same counts.
-    totals = [log for log in usable if log.unit == KNOWN and not _arrives_for_each_worker(log, None)]
+    totals = [log for _, log in logs if log.unit == KNOWN and not _arrives_for_each_worker(log, None)]
     if any(len(best.counts ^ log.counts) <= 1 for log in totals):
         best.unit = KNOWN
     if not best.return_tag(return_tag) and best.are_printed:
@@ -117,10 +106,8 @@ def _arrives_for_each_worker(reports: Reports, workers: int | None) -> bool:
 
 
 def _mean_of_workers(points: list[Point]) -> list[Point]:
-    by_count = defaultdict(list)
-    for point in sorted(points):
-        by_count[point.steps].append(point)
-    return [Point(*map(fmean, zip(*same, strict=True))) for same in by_count.values()]
+    by_count = groupby(sorted(points), key=lambda point: point.steps)
+    return [Point(*map(fmean, zip(*same, strict=True))) for _, same in by_count]
 
 
 def _numbers_iterations_from_zero(reports: Reports) -> bool:

@@ -85,6 +85,7 @@ class Command(_Keys):
     pattern: str | None = None
     seconds_tag: str | None = None
     log_file: str | None = None
+    decimal_mark: str | None = None
     steps_factor: NumberOrText | None = None
 
 
