@@ -104,6 +104,7 @@ def test_smoke_runs_and_untimed_groups_never_wait(call, monkeypatch, profile, te
         ({"other_load": 0.16, "wall_seconds": 0.4}, False),
         ({"other_load": 0.5, "configuration": {"workers": 1}}, False),
         ({"other_load": 0.16, "machine": {"usable_cores": 16}}, False),
+        ({"other_load": 0.8, "cpu_seconds": 0.1, "wall_seconds": 5}, False),
         ({"other_load": 0.16, "disturbed_by": []}, False),
     ],
 )

@@ -113,3 +113,14 @@ def test_the_steal_is_the_mean_of_the_chosen_runs(records):
     runs = {"calm": {1: {"steal": 0.0}, 2: {"steal": 0.2}}, "other": {1: {"steal": 0.9}}, "old": {1: {}}}
     assert run.steal(replace(records, runs=runs), ["calm", "old"]) == run.Steal(0.1, 2, 1)
     assert run.steal(replace(records, runs=runs), ["old"]) is None
+
+
+@pytest.mark.parametrize("pattern", ["*serial.1-*", "*threads*", "*-*"])
+def test_the_pages_name_the_busy_programs_in_place_of_disturbed_runs(folder, monkeypatch, pattern):
+    monkeypatch.delenv("PRL_IGNORE_LOAD")
+    assert not load_records(folder).withheld
+    for path in folder.glob(pattern):
+        edit(path, disturbed_by=["browser"])
+    text = write_report(folder, folder.parent)
+    assert "browser" in text and "Passed" in text
+    assert "browser" in (folder.parent / "report.md").read_text()

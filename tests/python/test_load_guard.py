@@ -81,6 +81,7 @@ def test_options_and_names_tell_the_busy_threads():
     assert threads_of_options({"workers": "4", "schedule": "async"}) == 5
     assert threads_of_options({"workers": "auto"}) == ALL_CORES
     assert threads_of_benchmark("ppo/round/mpi/workers:2/ranks:3") == 3
+    assert threads_of_benchmark("transport/round_trip/threads/bytes:16") == 2
     assert threads_of_benchmark("image/gradient/batch:256") == 1
 
 

@@ -18,7 +18,7 @@ class Disturbed(Error):
     """No undisturbed timing could be had."""
 
     def __init__(self, programs: list[str]) -> None:
-        super().__init__(withheld_text(programs), 1)
+        super().__init__(f"{withheld_text(programs)}. Ask again when they have ended", 1)
 
 
 @dataclass(frozen=True)
@@ -48,6 +48,6 @@ class TimedProblem(Problem):
         return timing.result | {"waited_seconds": waited}
 
     def refuse_if_disturbed(self) -> None:
-        """For advice that has too few timings to compare. Raises Error if other programs are the reason."""
+        """For advice that has too few timings to compare. Raises Disturbed if other programs are the reason."""
         if self.disturbed_by:
-            raise Error(f"no advice, as {withheld_text(self.disturbed_by)}. Ask again when they have ended", 1)
+            raise Disturbed(self.disturbed_by)

@@ -6,7 +6,7 @@ A row's fastest repetition counts, because a disturbance only ever slows a machi
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 from prl.measuring.load_guard import withheld_text
@@ -30,13 +30,19 @@ def was_not_run(result: Mapping[str, Any]) -> bool:
     return str(result.get("error_message", "")).startswith((NOT_RUN, _NEEDS_MPIRUN))
 
 
-def withhold(document: Document, programs: Iterable[str]) -> None:
+def withhold(document: Document, programs: Sequence[str]) -> None:
     """Replaces the repetitions of a document's one row by the reason why they do not count. A failure stays."""
     if any(result.get("error_occurred") for result in document["benchmarks"]):
         return
     result = {"name": document["benchmarks"][0]["name"], "run_type": "iteration", "time_unit": "s", "real_time": 0.0}
-    reason = {"error_occurred": True, "error_message": NOT_RUN + withheld_text(programs), "withheld": True}
+    reason = {"error_occurred": True, "error_message": NOT_RUN + withheld_text(programs), "withheld": programs}
     document["benchmarks"] = [result | reason]
+
+
+def withheld_reason(results: Iterable[Result]) -> str:
+    """One reason for all withheld rows, so that they can be listed together. It is empty if there are none."""
+    programs = [name for result in results for name in result.get("withheld", ())]
+    return withheld_text(programs) if programs else ""
 
 
 def has_failed(result: Mapping[str, Any]) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from prl.bench.results import NOT_RUN, Result, has_failed, rate_units, short_name, wall_seconds, was_not_run
+from prl.bench.results import NOT_RUN, Result, has_failed, rate_units, short_name, wall_seconds, was_not_run, withheld_reason
 from prl.report.numbers import Number, duration, number, percent
 from prl.report.tables import Cell, Row, Table, layout_of
 
@@ -68,8 +68,10 @@ def benchmark_table(program: str, summary: Sequence[Result]) -> Table:
 def not_run(summary: Sequence[Result]) -> dict[str, list[str]]:
     """The names of the rows that this machine cannot run, by their reason."""
     names: dict[str, list[str]] = {}
+    withheld = withheld_reason(summary)
     for result in filter(was_not_run, summary):
-        names.setdefault(result["error_message"].removeprefix(NOT_RUN), []).append(short_name(result["name"]))
+        reason = withheld if result.get("withheld") else result["error_message"].removeprefix(NOT_RUN)
+        names.setdefault(reason, []).append(short_name(result["name"]))
     return names
 
 

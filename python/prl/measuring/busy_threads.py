@@ -7,6 +7,8 @@ from collections.abc import Mapping
 
 ALL_CORES = 1 << 20  # for a program that chooses its own number of threads
 _COUNT_IN_A_NAME = re.compile(r"/(?:workers|threads|cores|ranks|members):(\d+)")
+# These rows have two threads or processes, unless their names give a number.
+_OF_A_PAIR = re.compile(r"(transport|team|schedule)/(?!.*/serial)")
 
 
 def _count(value: str) -> int:
@@ -23,4 +25,6 @@ def threads_of_options(options: Mapping[str, str]) -> int:
 
 
 def threads_of_benchmark(name: str) -> int:
-    return ALL_CORES if "/auto" in name else max(map(int, _COUNT_IN_A_NAME.findall(name)), default=1)
+    if "/auto" in name:
+        return ALL_CORES
+    return max(map(int, _COUNT_IN_A_NAME.findall(name)), default=2 if _OF_A_PAIR.match(name) else 1)

@@ -13,7 +13,7 @@ from prl.bench.limits.shares import Shares
 from prl.bench.parts import measuring, rows
 from prl.bench.parts.samples import Samples
 from prl.bench.programs import Benchmark, rows_of_programs
-from prl.bench.results import Document, short_name
+from prl.bench.results import Document, short_name, withheld_reason
 from prl.bench.summary_file import write_summary
 from prl.output_file import replace_file
 from prl.own_files import check_own
@@ -74,4 +74,6 @@ def measure_parts(chosen: Sequence[Benchmark], arguments: argparse.Namespace) ->
             shutil.copy(LIMITS_FILE, folder)
         print("\n" + screen_text(_TEMPLATE, {"samples": Samples(document)}))
         print(f"\nbench: the page with its figures is {write_page(document, folder)}")
+    if reason := withheld_reason(launched.results):
+        print(f"\nbench: for some rows {reason}")
     return launched.failures

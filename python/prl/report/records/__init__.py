@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from functools import cached_property
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
@@ -148,7 +149,7 @@ def _load_folder(folder: Path, read: Callable[[Path, str], Record]) -> RecordSet
     plan = with_stale_calibrations(read_plan(folder))
     runs: dict[str, dict[int, Record]] = {}
     withheld: dict[str, list[str]] = {}
-    disturbed_cells: dict[str, str] = {}
+    disturbed_cells: set[str] = set()
     for run in plan["runs"]:
         path = folder / run["record"]
         if path.exists():
@@ -158,12 +159,13 @@ def _load_folder(folder: Path, read: Callable[[Path, str], Record]) -> RecordSet
             if plan["cells"].get(run["cell"], {}).get("timed") and may_be_withheld(path):
                 if programs := withheld_for(record):
                     withheld[run["record"]] = programs
-                    disturbed_cells[run["cell"]] = withheld_text(programs)
+                    disturbed_cells.add(run["cell"])
                     continue
             runs.setdefault(run["cell"], {})[run["replicate"]] = record
     failed = gpu.stand_in_cells(plan, runs) | _failed_cells(plan, runs)
     whole = {cell: of_cell for cell, of_cell in runs.items() if cell not in failed}
-    without_timing = {cell: reason for cell, reason in disturbed_cells.items() if cell not in whole}
+    # All rows give the same reason, so that pages can list them together.
+    without_timing = dict.fromkeys(disturbed_cells - whole.keys(), withheld_text(chain(*withheld.values())))
     return RecordSet(
         plan=plan,
         calibration=plan.get("calibration", {}),

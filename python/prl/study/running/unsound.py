@@ -24,6 +24,10 @@ def _is_disturbed_by_share(record: Record) -> bool:
     configuration = record.get("configuration", {})
     steps_block = str(configuration.get("step_cost")).startswith("wait") or record.get("blocking_share")
     needed = max(1 if steps_block else configuration.get("workers", 1), configuration.get("learner_threads", 1))
+    if record.get("cpu_seconds") and record.get("wall_seconds"):
+        # A user's command may mostly sleep, or start threads of its own.
+        own_cores = record["cpu_seconds"] / record["wall_seconds"]
+        needed = min(2 * own_cores, max(needed, own_cores))
     lost = lost_cores(needed, cpus * (record["other_load"] - record.get("steal", 0.0)), cpus)
     return lost > _MOST_LOST_CORES and lost * record.get("wall_seconds", math.inf) > _LEAST_LOST_SECONDS
 
