@@ -79,7 +79,7 @@ def test_an_asynchronous_run_pays_its_whole_wait_for_a_slow_worker(tmp_path, agr
     """The slow worker's rollouts fall almost wholly into the pauses, so a partial charge leaves a shorter window."""
     mode = f"--algorithm a2c --preset stable --collect threads --workers 2 --schedule async --agreement {agreement}"
     sizes = "--envs 4 --steps-per-round 16 --rounds 6 --warmup-rounds 0 --final-episodes 0"
-    options = f"--env CartPole-v1 {mode} {sizes} --step-cost wait:0.5ms --slow-worker 1:20".split()
+    options = f"--env CartPole-v1 {mode} {sizes} --step-cost wait:0.5ms --slow-worker 1:20 --min-share 0".split()
     launch = Launch([str(PRL), "train", *options, "--record", str(tmp_path / "record")], lambda: HANG_SECONDS)
     TurnTaking(1).run([launch])
     assert not launch.failure
