@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from program import PRL
-from scripted_load import ScriptedLoad, never_rests
+from scripted_load import ScriptedLoad, never_rests, two_in_six
 from small_task import FinishedChild, small_task, status_of, task_of
 
 from prl.measuring.turn_taking import TurnTaking
@@ -114,8 +114,8 @@ def test_an_earlier_record_keeps_its_figures_unless_it_lacked_cores(monkeypatch,
     assert bool(withheld_for(record)) == is_withheld
 
 
-def stopwatch_options(folder):
-    (folder / "mine.toml").write_text(STOPWATCH)
+def stopwatch_options(folder, text=STOPWATCH):
+    (folder / "mine.toml").write_text(text)
     return ["--study", folder / "mine.toml", "--prl", PRL, "--output", folder / "out"]
 
 
@@ -141,6 +141,14 @@ def test_only_the_disturbed_turn_of_a_whole_training_is_replaced(tmp_path, monke
     assert record["seconds"]["rounds"] == rounds
     assert record["steps_per_second"] == pytest.approx(640 / sum(entry["total"] for entry in rounds))
     assert record["seconds"]["learn"] == pytest.approx(sum(entry["learn"] for entry in rounds))
+
+
+@pytest.mark.parametrize("turn_seconds", [0.2, 0.7])
+def test_a_long_training_keeps_its_figures_beside_a_program_that_rests(tmp_path, monkeypatch, turn_seconds):
+    load = ScriptedLoad(monkeypatch, two_in_six, seconds=turn_seconds)
+    assert not reproduce.run_task(task_of(*stopwatch_options(tmp_path, STOPWATCH.replace("640", "5120"))))
+    records = load_records(tmp_path / "out/records")
+    assert load.waited and len(records.runs) == 2 and not records.withheld
 
 
 def test_a_withheld_row_has_no_figure_in_any_file(tmp_path, monkeypatch, capsys, no_drawing):

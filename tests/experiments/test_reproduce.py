@@ -145,7 +145,6 @@ def test_a_failure_is_named_and_is_the_exit_status(
     task = small_task(tmp_path / "results", FEW_CELLS[:3], launches=1, optimum=OPTIMUM)
     monkeypatch.setattr("prl.study.reproduce.load_task", lambda _: task)
     monkeypatch.setattr("prl.study.reproduce.write_report", lambda *_, **__: "")
-    monkeypatch.setattr("prl.study.running.execution.RUN_LIMIT", 1.0)  # other tests keep the machine busy
     assert status_of() == 1
     assert capsys.readouterr().err == "prl: pendulum_optimum failed: pendulum_optimum is not built\n"
 
