@@ -179,6 +179,11 @@ def test_a_huge_file_in_place_of_an_output_is_the_users(tmp_path, name):
         check_own(path)
 
 
+@pytest.mark.parametrize(("size", "cause"), [(HUGE, " 1,024 MiB"), (500 * MIB, "no tar archive")])
+def test_a_file_of_zeros_is_no_archive(tmp_path, size, cause):
+    assert cause in refusal(load_records, written(tmp_path, "record", size=size).rename(tmp_path / "packed.tar.xz"))
+
+
 def header(size, kind=tarfile.REGTYPE):
     member = tarfile.TarInfo("plan.json")
     member.size = size

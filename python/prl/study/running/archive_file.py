@@ -21,7 +21,9 @@ class _LimitedStream(lzma.LZMAFile):
     """Checks each request first, since tarfile reads a header or skips a member whatever size these state."""
 
     def __init__(self, path: Path) -> None:
-        super().__init__(path)
+        _CONTENT.check_size(path, path.stat().st_size)
+        # In the older format of LZMA, a file of zeros is an almost endless row of empty streams.
+        super().__init__(path, format=lzma.FORMAT_XZ)
         self._path = path
 
     def read(self, size: int = -1) -> bytes:  # type: ignore[override]
