@@ -6,6 +6,7 @@ import lzma
 import shutil
 import tomllib
 
+import checkpoint_file
 import numpy as np
 import pytest
 from program import ROOT, read_json, run
@@ -265,3 +266,10 @@ def test_a_history_is_extended(tmp_path):
     line = json.loads(path.read_text())
     append_line(path, line)
     assert read_history(path) == [line, line]
+
+
+def test_a_learner_that_counted_each_actors_rollout_as_a_round_resumes_its_annealing(tmp_path):
+    stored = ROOT / "tests/stored/policy-8/actors.checkpoint"
+    assert checkpoint_file.read(stored).count("round") == 6
+    assert run(["train", "--resume", str(stored), "--stop-after", "4", "--checkpoint", "next"], tmp_path).status == 0
+    assert checkpoint_file.read(tmp_path / "next").count("round") == 4
