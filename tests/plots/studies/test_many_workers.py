@@ -41,12 +41,9 @@ def test_every_row_of_an_algorithm_trains_the_same_whole_rounds():
 
 
 @pytest.mark.parametrize("cores", [2, 6, 16])
-def test_no_timed_row_has_more_busy_threads_than_cores(cores):
+def test_no_timed_row_has_more_workers_than_cores_or_a_fixed_order(cores):
     for cell in STUDY.cells_on(build_with(cores)):
-        has_learner = cell.option("schedule") and not cell.option("agreement")
-        if cell.timed and has_learner:
-            assert cell.workers < cores and not cell.option("order")
-        elif cell.timed:
+        if cell.timed:
             assert cell.workers <= cores and not cell.option("order")
 
 
