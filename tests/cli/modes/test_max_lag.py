@@ -65,7 +65,9 @@ def test_with_a_bound_of_0_the_actors_of_a_replay_buffer_take_turns_wherever_the
 @pytest.mark.parametrize("workers", ["threads", "processes --workers 4 --queue-depth 2", "mpi"])
 def test_a_bound_of_0_gives_the_serial_run(tmp_path, workers):
     slow = "--step-cost wait:5us --slow-worker 0:20"
-    assert digest(tmp_path, ASYNC, slow, f"--collect {workers} --max-lag 0 --rounds 4") == digest(tmp_path, "--rounds 4")
+    assert digest(tmp_path, ASYNC, slow, f"--collect {workers} --max-lag 0 --rounds 4") == digest(
+        tmp_path, "--rounds 4"
+    )
 
 
 def test_a_bound_that_is_never_reached_makes_nobody_wait(tmp_path):
