@@ -207,7 +207,7 @@ Json configuration_json(RunConfiguration c) {
 }
 
 Json redacted_configuration(Json configuration) {
-  for (const char* const key : {"environment", "network", "initial_policy"}) {
+  for (const char* const key : {"environment", "network", "initial_policy", "learner_from"}) {
     if (configuration.value(key, Json()).is_null()) continue;
     configuration[key] = redacted(configuration[key].get<std::string>());
   }
@@ -261,7 +261,10 @@ Json record_header(const std::string& command, Json configuration, const Machine
 
 Json record_json(const std::string& command, const RunConfiguration& c, const Machine& machine,
                  const TrainingResult& result) {
-  Json json = record_header(command, configuration_json(c), machine);
+  Json configuration = configuration_json(c);
+  // A checkpoint stores configuration_json(), and a resumed run must not take the other run's learner again.
+  if (!c.checkpoint.learner_from.empty()) configuration["learner_from"] = c.checkpoint.learner_from.string();
+  Json json = record_header(command, std::move(configuration), machine);
   const ModeDescriptor& mode = c.mode;
   add_placement(json, mode.uses_mpi);
   if (const EnvironmentInfo info = environment_of(c).info(); !info.built_in) json["simulator"] = info.software;

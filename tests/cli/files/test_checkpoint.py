@@ -127,6 +127,13 @@ def test_actors_that_lag_behind_begin_with_the_policy_taken_over(tmp_path: Path,
     assert train(tmp_path, options, behind)["parameters_digest"] == train(tmp_path, options)["parameters_digest"]
 
 
+def test_a_record_names_the_checkpoint_whose_learner_it_took(tmp_path: Path) -> None:
+    file, _ = kept_after(tmp_path, 20, f"--env CartPole-v1 {ROUNDS}")
+    (tmp_path / "run.toml").write_text(f'learner_from = "{file}"')
+    record = train(tmp_path, f"--env CartPole-v1 --rounds 1 --config {tmp_path / 'run.toml'}")
+    assert record["configuration"]["learner_from"].endswith(Path(file).name)
+
+
 DQN = f"{DQN_RULE} {ROUNDS}"
 
 
