@@ -97,7 +97,7 @@ def test_a_mode_accepts_the_options_that_it_lists_and_refuses_the_others(tmp_pat
 
 def test_the_schema_and_the_report_know_the_type_of_every_option():
     described = SCHEMA["$defs"]["train"]["properties"]["configuration"]["properties"]
-    types = {bool: "boolean", int: "integer", str: "string"}
+    types = {bool: "boolean", int: "integer", float: "number", str: "string"}
     assert LISTED["mode_options"]
     for name, default in LISTED["mode_options"].items():
         kinds = ["number", "integer"] if default is None else [types[type(default)]]  # an optional number is null
