@@ -97,7 +97,7 @@ TEST_CASE("A batch continues each worker's discounted returns, wherever its roll
   prl::RunningMoments moments(prl::NetworkLayout(spec), 0.5F, 3);
   const prl::test::Blocks blocks({.steps = 1, .observation_size = 1, .action_size = 1}, 3);
   for (int i = 0; i < 3; ++i) {
-    blocks.view().trajectory(i).rewards[0] = static_cast<float>(2 << i);
+    blocks.view().trajectory(i).rewards[0] = static_cast<float>(2U << static_cast<unsigned>(i));
     blocks.view().trajectory(i).ends[0] = 0;
   }
   const std::vector<int> workers{2, 0, 2};
