@@ -699,19 +699,21 @@ void add_table_output_options(OptionList& options, TabularConfiguration& c) {
   add_shared_output_options(options, c);
 }
 
+Json typed_value(const Option& option, const std::string& text) {
+  if (option.value.type == "N") return parsed_value<long>(option.name, text);
+  if (option.value.type == "X") return parsed_value<double>(option.name, text);
+  return option.value.type == "true|false" ? Json(text == "true") : Json(text);
+}
+
 // An option without a member has the value of its setting, and is recorded only where that is not the default.
 void take_values_without_members(const Settings& settings, OptionList& options) {
   for (Option& option : options.rows) {
     if (option.value.set || !option.value.current.is_null()) continue;
-    const std::string text = settings.text(option.name);
-    if (!settings.has(option.name) || text == option.default_text) {
+    const Json given = settings.has(option.name) ? typed_value(option, settings.text(option.name)) : Json();
+    if (given.is_null() || (!option.default_text.empty() && given == typed_value(option, option.default_text))) {
       option.recorded_if(false);
-    } else if (option.value.type == "N") {
-      option.value.current = parsed_value<long>(option.name, text);
-    } else if (option.value.type == "X") {
-      option.value.current = parsed_value<double>(option.name, text);
     } else {
-      option.value.current = option.value.type == "true|false" ? Json(text == "true") : Json(text);
+      option.value.current = given;
     }
   }
 }

@@ -34,7 +34,7 @@ std::string why_not(const TabularConfiguration& c) {
   }
   if (c.experience == Experience::kAgents && c.agreement == TableAgreement::kPartition) {
     return "agents act on the newest values, but partition updates the table only after each batch; use --agreement "
-           "shared";
+           "shared, or q-learning with --experience model or pool";
   }
   return "";
 }

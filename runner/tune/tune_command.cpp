@@ -196,6 +196,10 @@ int run_tune(const std::vector<std::string>& arguments) {
     TrialThreads place(options.workers);
     return run_on(place, study, options, arguments);
   }
+  const bool is_descriptor = options.study == "/dev/stdin" || options.study.parent_path() == "/dev/fd";
+  require(std::filesystem::is_regular_file(options.study) && !is_descriptor,
+          fmt::format("--study {} can be read only once, and with --place mpi every rank reads it: give a file",
+                      options.study.string()));
   if (launched_ranks() == 0) start_under_mpirun(options.workers, arguments);
   MpiSession session;
   int status = 0;

@@ -330,3 +330,13 @@ def test_a_trial_that_holds_its_target_does_not_fail_in_later_stages(tmp_path: P
     study_file(tmp_path, study="rounds = 72\nfirst_rounds = 24", train="stop_at_return = 1\n")
     tune(tmp_path, search, 4)
     assert "no evaluation" not in (tmp_path / "found" / "study.json").read_text()
+
+
+def test_ranks_refuse_a_study_that_only_one_of_them_could_read(tmp_path: Path) -> None:
+    study_file(tmp_path)
+
+    def read_study_from_standard_input() -> None:
+        os.dup2(os.open(tmp_path / "study.toml", os.O_RDONLY), 0)
+
+    words = words_of("random", 2, "--study /dev/stdin --place mpi --workers 2")
+    expect_usage_error(run(words, tmp_path, prepare=read_study_from_standard_input), "--place mpi")
