@@ -187,3 +187,14 @@ def test_a_stored_run_that_lost_a_worker_is_not_up_to_date(call, tmp_path):
 def test_a_lost_worker_spoils_only_a_run_with_one_result(order, should_repeat):
     record = {"configuration": {"schedule": "free-running", "order": order}, "faults": {"ended": 1}}
     assert lost_a_worker(record) == should_repeat
+
+
+def test_rows_whose_step_cost_comes_from_a_disturbed_calibration_are_withheld(tmp_path, monkeypatch):
+    monkeypatch.setattr(execution, "Child", FinishedChild)
+    task = small_task(tmp_path, ["as_is.serial", "wait.serial"])
+    ScriptedLoad(monkeypatch, lambda now: 2.0 * (now < 1))
+    reproduce.run_task(task)
+    records = load_records(task.records)
+    assert list(records.runs) == ["as_is.serial"] and "browser" in records.missing["wait.serial"]
+    reproduce.run_task(task)
+    assert "wait.serial" in load_records(task.records).runs

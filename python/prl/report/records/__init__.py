@@ -11,7 +11,7 @@ from itertools import chain
 from pathlib import Path
 from typing import Any
 
-from prl.measuring.load_guard import withheld_text
+from prl.measuring.load_guard import ignores_load, withheld_text
 from prl.report.records.archive import records_in, unpacked
 from prl.report.records.migrate import read_plan
 from prl.report.records.stored_studies import studies_in
@@ -156,8 +156,9 @@ def _load_folder(folder: Path, read: Callable[[Path, str], Record]) -> RecordSet
             record = read(path, run.get("kind", "train"))
             if share := plan["cells"].get(run["cell"], {}).get("blocking_share"):
                 record = _with_blocking(record, share)
-            if plan["cells"].get(run["cell"], {}).get("timed") and may_be_withheld(path):
-                if programs := withheld_for(record):
+            if plan["cells"].get(run["cell"], {}).get("timed") and not ignores_load():
+                programs = withheld_for(record) if may_be_withheld(path) else []
+                if programs := programs or run.get("calibration_disturbed_by", []):
                     withheld[run["record"]] = programs
                     disturbed_cells.add(run["cell"])
                     continue

@@ -51,7 +51,9 @@ def _calibrated(task: Task, runs: Runs) -> tuple[dict[str, Any], Costs]:
     if "reinforce" in runs:
         seconds = reinforce_cost.target_seconds(load_documents())
         of_reinforce = reinforce_cost.calibrate(records["reinforce"], runs["reinforce"].record, seconds)
-    return document, Costs(calibration.step_costs(document), of_reinforce)
+    disturbed_by = {name: record.get("disturbed_by", []) for name, record in records.items()}
+    disturbed_by["learning"] = disturbed_by["document"]
+    return document, Costs(calibration.step_costs(document), of_reinforce, disturbed_by)
 
 
 def stored_costs(task: Task) -> Costs:

@@ -26,6 +26,7 @@ class Costs:
 
     pendulum: StepCosts = field(default_factory=StepCosts)
     reinforce: dict[str, Any] = field(default_factory=dict)  # the measurements that REINFORCE's cost comes from
+    disturbed_by: dict[str, list[str]] = field(default_factory=dict)  # by cost: the programs beside its calibration
 
 
 @dataclass(frozen=True)

@@ -47,8 +47,18 @@ def _add_expected_digests(document: dict[str, Any], task: Task, stages: list[Sta
             entry["expected"] = expected.of(arguments[entry["record"]])
 
 
+def _mark_disturbed_costs(document: dict[str, Any], stages: list[Stage], costs: Costs) -> None:
+    """A run's timing is only as good as the calibration of its step cost."""
+    step_costs = {run.record: run.cell.option("step-cost") for stage in stages for run in stage.runs}
+    for entry in document["runs"]:
+        for name, programs in costs.disturbed_by.items():
+            if programs and f"{{{name}}}" in step_costs[entry["record"]]:
+                entry["calibration_disturbed_by"] = programs
+
+
 def plan_of(task: Task, stages: list[Stage], execution: Execution, costs: Costs) -> dict[str, Any]:
     document = plan_document(task.profile, task.build, stages, execution.failures)
+    _mark_disturbed_costs(document, stages, costs)
     document["optimum"] = task.optimum_name
     document["reinforce"] = costs.reinforce
     document["calibration"] = read_json(task.records / calibration.FILE_NAME, "calibration") if task.calibrates else {}

@@ -43,7 +43,7 @@ def withheld_for(record: Record) -> list[str]:
 
 def may_be_withheld(path: Path) -> bool:
     """Searches a record's text, since a page would take far longer if it parsed the runs of all other studies."""
-    return not ignores_load() and bool(_SIGN_OF_LOAD.search(read_bytes(path, RESULT)))
+    return bool(_SIGN_OF_LOAD.search(read_bytes(path, RESULT)))
 
 
 def lost_a_worker(record: Record) -> bool:
