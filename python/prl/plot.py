@@ -77,7 +77,9 @@ def _draw_curves(axes: Axes, records: Mapping[Path, Record], axis: str, each_see
     for path, record in records.items():
         try:
             at, returns, kind = learning_curve(record, axis)
-        except (KeyError, TypeError):
+            at = list(map(float, at))
+            returns = list(map(float, returns))
+        except (AttributeError, KeyError, TypeError, ValueError):
             raise Error(f"{path} has no returns over {axis}: give records of prl train") from None
         if not at and kind == _ERROR:
             raise Error(f"{path} has no evaluation: train longer, or give a smaller --look-every")

@@ -70,3 +70,9 @@ def test_commands_are_pooled_only_if_they_differ_in_nothing_but_the_seed():
     axes = drawn([*first, *second, other_reading, of_command("other {seed}", 8)])
     assert [set(line.get_ydata()) for line in axes.lines] == [{2}, {5}, {8}, {7}]
     assert labels(axes)[0].startswith("train --layers 1 --seed {seed}")
+
+
+@pytest.mark.parametrize("curve", [[1, 2], "text", [{"steps": 1, "evaluation_return": "high"}]])
+def test_a_damaged_curve_is_refused(curve):
+    with pytest.raises(Error):
+        drawn([record(1) | {"curve": curve}, record(2)])
