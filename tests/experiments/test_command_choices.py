@@ -2,6 +2,7 @@
 
 import os
 import re
+import subprocess
 from functools import partial
 
 import pytest
@@ -10,9 +11,10 @@ from test_command_reports import LAUNCH, write_events
 
 from prl.records import has_unit
 from prl.study.command.printed import PrintedTables, add_matches
+from prl.study.command.process import Launch
 from prl.study.command.progress_files import ProgressFiles
 from prl.study.command.reports import Reports, read_events
-from prl.study.command.run import _anchored
+from prl.study.command.run import _anchored, _check_writer
 from prl.study.command.sources import best_source
 
 PLAIN = "step,return\n", lambda index: f"{index}000,{index}.5\n"
@@ -313,3 +315,26 @@ def test_files_with_the_same_steps_and_no_returns_need_no_option(tmp_path):
     logs = {"train.csv": ("step,reward\n", PLAIN[1]), "eval.csv": ("step,reward\n", LOWER[1])}
     found = read(tmp_path, logs)
     assert found["steps_per_second"] == pytest.approx(1000) and "train.csv" in found["steps_from"]
+
+
+def test_steps_with_points_between_their_thousands_are_not_read_as_fractions(tmp_path):
+    with pytest.raises(ValueError, match="--decimal-mark"):
+        read(tmp_path, {"a.csv": ("steps;return\n", lambda n: f"{n}.000;{n}\n")})
+    (log,) = ProgressFiles(tmp_path, LAUNCH).read("", 13, False, decimal_mark=",")
+    assert max(log.counts) == 10_000 and not log.question
+    assert_right(read(tmp_path, {"a.csv": ("steps;return\n", lambda n: f"{n}000.000;{n}.5\n")}))
+
+
+@pytest.mark.parametrize("name", ["./logs/0.monitor.csv", "./logs/[0-9]*.monitor.csv"])
+def test_a_file_that_a_process_of_the_run_holds_open_is_its_own(tmp_path, monkeypatch, name):
+    monkeypatch.chdir(tmp_path)
+    os.mkdir("scratch")
+    os.symlink("scratch", "logs")
+    launch = Launch(print)
+    with open("logs/0.monitor.csv", "w") as log:
+        launch._sample_files()
+        with pytest.raises(ValueError, match="--log-file"):
+            _check_writer(Reports(file=name), launch)
+        with subprocess.Popen(["cat"], stdin=subprocess.PIPE, stdout=log):
+            launch._sample_files()
+    _check_writer(Reports(file=name), launch)

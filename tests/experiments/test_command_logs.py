@@ -329,3 +329,21 @@ def test_a_thinned_curve_is_judged_by_all_its_returns(values, holds):
         reports.add_row(steps, steps / 300, {"return": value})
     run = figures(reports) | {"kind": "command"}
     assert window_of([run]).measure("holds_target", 3000, run) == holds
+
+
+@pytest.mark.parametrize(("returns_at", "target", "steps"), [(lambda n: min(100, n // 40), 50, 2000), (float, 7, 7)])
+def test_thinning_does_not_delay_the_steps_to_a_target(returns_at, target, steps):
+    reports = Reports()
+    for count in range(1, 40_001):
+        reports.add_row(count, count / 4000, {"return": returns_at(count)})
+    run = figures(reports) | {"kind": "command"}
+    assert window_of([run]).measure("steps_to_target", target, run) == steps
+    assert window_of([run]).measure("seconds_to_target", target, run) == pytest.approx(steps / 4000)
+
+
+def test_an_early_lucky_return_of_a_thinned_curve_does_not_hold_the_target():
+    reports = Reports()
+    for count in range(1, 10_001):
+        reports.add_row(count, count / 1000, {"return": 9 if count == 50 or count >= 5000 else 0})
+    run = figures(reports) | {"kind": "command"}
+    assert window_of([run]).measure("steps_to_target", 9, run) == pytest.approx(5000, rel=0.01)

@@ -295,3 +295,16 @@ def test_a_larger_budget_repeats_the_runs_only_if_their_time_limit_stopped_one(c
     capsys.readouterr()
     assert call("--command", trainer(1), "--budget", "2m", "--dry-run") == 0
     assert (" 0 up to date" in capsys.readouterr().out) == was_stopped
+
+
+LOG = "steps,return,seconds\n" + "".join(f"{n}00,{n},{n / 1000}\n" for n in range(1, 9))
+
+
+def test_a_file_in_the_working_folder_that_the_run_was_not_seen_to_write_is_read_only_by_name(call, monkeypatch):
+    monkeypatch.setattr("prl.study.command.request.REPLICATES", 1)
+    Path("other.csv").write_text(LOG)
+    # To prl, a file that is touched is like one that another program has written and closed.
+    words = ["--command", "sh -c 'sleep .1; touch -c other.csv'", "--seconds-tag", "seconds"]
+    assert call(*words) == 1
+    assert "--log-file ./other.csv" in report()[0]
+    assert call(*words, "--log-file", "./other.csv", "--output", "named") == 0

@@ -40,6 +40,17 @@ def is_hidden_by_rounding(record: Record, target: float) -> bool:
     return any(_least_return(shown, record.get("return_digits")) < target <= shown for shown in returns)
 
 
+def _crossing(record: Record, points: list[Record], index: int, target: float) -> Record:
+    """The first return at the target, if thinning has merged it into the point `index` or the one before it.
+
+    Otherwise that return was a lucky one, and the point stands.
+    """
+    start = points[index - 2]["steps"] if index >= 2 else 0
+    reached = (best for best in record.get("best_returns", ()) if best["return"] >= target)
+    first = next(reached, points[index])
+    return first if start < first["steps"] <= points[index]["steps"] else points[index]
+
+
 @dataclass(frozen=True)
 class Window:
     axis: str
@@ -74,7 +85,7 @@ class Window:
                 # The run ends within this window. Training returns must then outlast any earlier lucky streak.
                 counts = key == "evaluation_return" or len(points) - first > longest_streak
             if counts and self._holds(places[first : last + 1], margins[first : last + 1]):
-                return points[first]
+                return _crossing(record, points, first, target)
             streak = streak + 1 if margin >= 0 else 0
             longest_streak = max(longest_streak, streak)
         return None

@@ -21,6 +21,7 @@ from contextlib import suppress
 import psutil
 
 from prl.process_tree import runnable_threads
+from prl.study.command.reports import open_for_writing
 
 _PR_SET_PDEATHSIG = 1
 _PR_SET_CHILD_SUBREAPER = 36
@@ -64,6 +65,7 @@ class Launch:
         self.cpu_seconds = 0.0
         self.printed_bytes = 0
         self.processes: set[int] = set()
+        self.written_files: set[str] = set()  # those that its processes were seen to hold open
         self.peak_bytes = 0
         self.runnable: list[tuple[float, int]] = []  # seconds, and the number of threads that wanted a core
         self.started_at = time.time()
@@ -75,7 +77,7 @@ class Launch:
         prctl(_PR_SET_CHILD_SUBREAPER, ctypes.c_ulong(1))
         prctl(_PR_SET_PDEATHSIG, ctypes.c_ulong(signal.SIGTERM))
         ended = threading.Event()
-        samples = (self._sample_threads, self._sample_memory, *watchers)
+        samples = (self._sample_threads, self._sample_memory, self._sample_files, *watchers)
         threads = [threading.Thread(target=_repeat, args=[sample, ended], daemon=True) for sample in samples]
         for thread in threads:
             thread.start()
@@ -149,6 +151,10 @@ class Launch:
 
     def _sample_memory(self) -> None:
         self.peak_bytes = max(self.peak_bytes, sum(map(_proportional_bytes, _descendants())))
+
+    def _sample_files(self) -> None:
+        for process in _descendants():
+            self.written_files.update(open_for_writing(str(process.pid)))
 
     @staticmethod
     def _kill_all() -> None:

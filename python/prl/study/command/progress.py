@@ -14,6 +14,7 @@ has, and the fields below. What the program did not log is absent.
     late_steps_per_second                   the speed in the second half of its time, if its speed changed
     traceback                               the last line of a traceback that it printed
     curve[].episode_return                  the mean since the previous point, if prl averages or thins the curve
+    best_returns                            if it thins the curve: steps, seconds and return of each best return so far
     return_kind                             "training" or "evaluation"
     return_digits                           the significant digits of its returns, if it printed them rounded
     reported_communication_share            its `communication_seconds` as a share of its training time
@@ -38,6 +39,7 @@ _OF_SINGLE_EPISODES = (EPISODE_TAG, MONITOR_TAG)
 _EPISODE_COUNTS = ("episodes_this_iter", "num_episodes", "NewCompletedTrajs")
 _PRINTED_DIGITS = 3  # the significant digits of a number in Stable-Baselines3's tables
 _CURVE_POINTS = 1000
+_BEST_RETURN_SPACING = 1.005  # Of best returns whose steps lie within this factor, only the last is kept.
 _BURST_SECONDS = 0.02
 _BURST_FACTOR = 100
 _SHORTEST_SECONDS = 0.1
@@ -186,13 +188,22 @@ def _finite_returns(reports: Reports, tag: str) -> list[Point]:
     return finite
 
 
-def _returns(reports: Reports, tag: str) -> list[tuple[Point, float]]:
+def _best_returns(returns: Sequence[Point]) -> list[Point]:
+    """The returns that exceed all earlier ones. They tell where between its points a thinned curve passes a target."""
+    best = -math.inf
+    kept = {}
+    for point in returns:
+        if point.value > best and point.steps:
+            best = point.value
+            kept[math.floor(math.log(point.steps, _BEST_RETURN_SPACING))] = point
+    return list(kept.values())
+
+
+def _thinned(finite: Sequence[Point], tag: str) -> list[tuple[Point, float]]:
     """The thinned learning curve. Each item has the point that is compared with a target, and the return to plot.
 
     A point's value is the mean of the returns since the previous point.
     """
-    _check_rising("steps", [point.steps for point in reports.series[tag]])
-    finite = _finite_returns(reports, tag)
     length = _AVERAGED_EPISODES if tag in _OF_SINGLE_EPISODES else 1
     kept = []
     values = [point.value for point in finite]
@@ -258,15 +269,26 @@ def figures_of(reports: Reports, run_seconds: float, was_stopped: bool, return_t
         )
     if return_tag and not reports.named(return_tag):
         reports.warnings.append(f"it reported nothing under the tag {return_tag}")
-    if returns := _returns(reports, tag):
+
+    def training_seconds(point: Point) -> float:
+        if point.steps < points[0].steps and not warm_up:
+            return (points[0].seconds - start_up) * point.steps / points[0].steps
+        return seconds_at.get(point.steps, point.seconds) - start_up
+
+    _check_rising("steps", [point.steps for point in reports.series[tag]])
+    if returns := _finite_returns(reports, tag):
         kind = kind or reports.return_kind(tag)
         figures |= {"return_kind": kind, "return_tag": tag}
         if reports.may_be_rounded and _has_three_digits(reports.series[tag]):
             figures["return_digits"] = _PRINTED_DIGITS
-        for point, value in returns:
-            seconds = seconds_at.get(point.steps, point.seconds) - start_up
-            if point.steps < points[0].steps and not warm_up:
-                seconds = (points[0].seconds - start_up) * point.steps / points[0].steps
+        if len(returns) >= _CURVE_POINTS:
+            figures["best_returns"] = [
+                {"steps": int(point.steps), "seconds": seconds, "return": point.value}
+                for point in _best_returns(returns)
+                if (seconds := training_seconds(point)) > 0
+            ]
+        for point, value in _thinned(returns, tag):
+            seconds = training_seconds(point)
             # A ratio of times to a target needs times above 0.
             if point.steps and seconds > 0:
                 figures["curve"].append({"steps": int(point.steps), "seconds": seconds, f"{kind}_return": value})

@@ -14,6 +14,7 @@ from prl.study.command.reports import Reports, changed_files, is_evaluation_file
 from prl.study.command.table_text import MOST_BYTES, lines_of, read_table
 
 _NAMES = r"(?i)\.(csv|tsv|txt|log|dat)$"
+_POINT_OF_THOUSANDS = re.compile(r"[1-9]\d{0,2}\.\d{3}")
 _CLOCK_TICK_SECONDS = 0.02  # A file's time comes from a coarse clock, which lags.
 _WATCHED_FOLDERS = 100
 
@@ -88,6 +89,10 @@ class ProgressFiles:
                 monitors[self._monitor_pattern(path, file), is_evaluation].append(piece)
             elif table.rows or table.unread:
                 piece = reports_of(table, lengths, file, seconds_tag, until_seconds)
+                last_count = table.rows[-1].cells.get(piece.steps_tag, "") if table.rows else ""
+                if not decimal_mark and _POINT_OF_THOUSANDS.fullmatch(last_count):
+                    advice = "give --decimal-mark . or --decimal-mark ,"
+                    piece.question = f"the count '{last_count}' can be read in two ways: {advice}"
                 logs[re.sub(r"\d+", "", path.name) if self._log_file else file, is_evaluation].append(piece)
             else:
                 continue

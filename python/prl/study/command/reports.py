@@ -194,8 +194,9 @@ def matches_whole(path: Path, root: Path, log_file: str) -> bool:
     return bool(log_file) and (path == root / log_file or path.match(os.path.join(glob.escape(str(root)), log_file)))
 
 
-def _open_for_writing() -> Iterator[str]:
-    for link in glob.glob("/proc/[0-9]*/fd/*"):
+def open_for_writing(process: str = "[0-9]*") -> Iterator[str]:
+    """The real paths of the files that the process with this id is writing, or that any process is."""
+    for link in glob.glob(f"/proc/{process}/fd/*"):
         with suppress(OSError):
             if os.lstat(link).st_mode & stat.S_IWUSR:
                 yield os.readlink(link)
@@ -208,7 +209,7 @@ def selected(paths: Iterable[Path], root: Path, log_file: str, is_shared: bool =
     """
     paths = sorted(paths)
     whole = [path for path in paths if matches_whole(path, root, log_file)]
-    of_others = set(_open_for_writing()) if paths and is_shared else set()
+    of_others = set(open_for_writing()) if paths and is_shared else set()
     return whole or [path for path in paths if path.match(log_file or "*") and str(path.resolve()) not in of_others]
 
 
@@ -368,7 +369,7 @@ def read_events(
     if not clock:
         raise ValueError(warnings[-1])
     reports = replace(joined(pieces, "event files", [clock, returns]), clock=clock, source=clock)
-    reports.file = next((piece.file for piece in pieces if piece.series[returns]), "")
+    reports.file = next((piece.file for piece in pieces if piece.series[returns or clock]), "")
     reports.is_evaluation = next((piece.is_evaluation for piece in pieces if piece.series[returns]), False)
     for tag in (returns, counter) if counter else ():
         reports.series[tag] = list(_recounted(found.series[tag], found.series[counter]))

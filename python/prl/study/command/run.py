@@ -91,6 +91,16 @@ def _anchored(log_file: str, output: Path) -> str:
     return log_file
 
 
+def _check_writer(reports: Reports, launch: Launch) -> None:
+    """Raises ValueError unless the run was seen to write this log of the working folder."""
+    paths = map(os.path.realpath, [reports.file, *glob.glob(reports.file)])
+    if launch.written_files.isdisjoint(paths):
+        raise ValueError(
+            f"its only log may be another program's, since prl did not see it write {reports.file}: "
+            f"give --log-file {shlex.quote(reports.file)} if that is its log, or let it write below {{output}}"
+        )
+
+
 def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[Launch, Reports]:
     printed = Reports(steps_tag=options.steps_tag or "steps")
     tables = PrintedTables(options.steps_tag)
@@ -129,6 +139,8 @@ def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[L
     if options.pattern:
         below_output = elsewhere = []
     reports = best_source(printed, below_output, options.return_tag, elsewhere)
+    if reports.is_shared and reports.counts and not options.log_file:
+        _check_writer(reports, launch)
     if options.steps_tag and not reports.counts:
         reports.warnings.append(f"no count was found under the name {options.steps_tag}")
     if not reports.counts and not options.pattern:

@@ -97,6 +97,7 @@ _COMMAND = _fields(
     "return_digits",
     "steps_from steps_unit return_kind return_tag traceback",
     "stopped",
+    best_returns=[_fields("steps seconds return")],
 )
 _TRIAL = _fields("trial stage rounds steps steps_before objective?", parameters={})
 _SEARCH = _fields(
@@ -125,7 +126,14 @@ _PLAN = _fields(
     "postponed",
     texts="optimum",
     cells={"*": _fields("workers environments", "study group regime collect", options=_fields(texts="*"))},
-    runs=[_fields("replicate", "cell record kind command", expected=_fields(texts="serial digest may_differ"))],
+    runs=[
+        _fields(
+            "replicate",
+            "cell record kind command",
+            expected=_fields(texts="serial digest may_differ"),
+            calibration_disturbed_by=[_TEXT],
+        )
+    ],
     unavailable=_fields(texts="*"),
     failures=_fields(texts="*"),
     studies={"*": _fields(texts="title source file", flags="built_in retired", left_out=[_TEXT])},
