@@ -88,13 +88,14 @@ def _missing_history(root: Path) -> str:
     return "this clone is shallow: run `git fetch --unshallow`, or check out with `fetch-depth: 0`" if shallow else ""
 
 
-def _main_branches(own: str, root: Path) -> list[str]:
+def _main_branches(own: str, has_edits: bool, root: Path) -> list[str]:
     """The copies of main that `own` may have left. Any of them can be out of date, as a fork's origin/main often is."""
     names = [name for name in MAIN_BRANCHES if commit_of(name, root)]
     if not commit_of(own, root):
         return names
-    # Another remote's main that contains `own` is likely the contributor's branch that is being checked.
-    listing = ("for-each-ref", "--format=%(refname:short)", f"--no-contains={own}", "refs/remotes/*/main")
+    # Without edits, another remote's main that contains `own` is likely the contributor's branch that is being checked.
+    filters = () if has_edits else (f"--no-contains={own}",)
+    listing = ("for-each-ref", "--format=%(refname:short)", *filters, "refs/remotes/*/main")
     names += git(*listing, root=root).split()
     # On main itself, the commits that no remote has are the branch.
     if len(names) > 1 and git("rev-parse", "--symbolic-full-name", own, root=root) == "refs/heads/main":
@@ -106,7 +107,8 @@ def default_base(root: Path = ROOT, head: str | None = None) -> Revision:
     """Of the tree, or of the commit `head`: the newest merge base with main; where that is the tree itself, unmodified, or `head`, the
     commit before. Raises BenchmarkError."""
     own = head or "HEAD"
-    branches = _main_branches(own, root)
+    has_edits = head is None and commit_of(own, root) is not None and is_modified(root)
+    branches = _main_branches(own, has_edits, root)
     if not branches:
         raise BenchmarkError(
             _missing_history(root) or "there is no branch main to compare with, here or in a remote: name a base with --base"
@@ -117,7 +119,7 @@ def default_base(root: Path = ROOT, head: str | None = None) -> Revision:
         remedy = _missing_history(root) or "name a base with --base"
         raise BenchmarkError(f"{own} and main have no commit in common; {remedy}") from error
     main = next(name for name in branches if not git("rev-list", "-1", base, f"^{name}", "--", root=root))
-    if base != commit_of(own, root) or (head is None and is_modified(root)):
+    if base != commit_of(own, root) or has_edits:
         return Revision(base, f"merge base with {main}")
     before = commit_of(f"{own}^", root)
     if before is None:

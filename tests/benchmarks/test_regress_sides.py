@@ -191,6 +191,15 @@ def test_an_old_copy_of_main_is_not_the_base(repository: Path, behind: dict, on_
     assert default_base(repository).commit == git(repository, "rev-parse", f"HEAD~{expected}")
 
 
+def test_uncommitted_work_begins_at_the_main_of_any_remote(repository: Path) -> None:
+    git(repository, "switch", "--quiet", "--create", "branch")
+    git(repository, "commit", "--quiet", "--allow-empty", "--message", "3")
+    git(repository, "update-ref", "refs/remotes/project/main", "HEAD")
+    (repository / "work").write_text("new")
+    git(repository, "add", "work")
+    assert default_base(repository).commit == git(repository, "rev-parse", "HEAD")
+
+
 @pytest.mark.parametrize("command", [("commit", "--all", "--message", "3"), ("checkout", "-b", "other")])
 def test_as_a_hook_the_check_leaves_the_users_commit_and_branch_alone(repository: Path, tmp_path: Path, command: tuple) -> None:
     linked, base = tmp_path / "linked", tmp_path / "base"
