@@ -27,7 +27,7 @@ class TimedProblem(Problem):
     disturbed_by: list[str] = field(default_factory=list)  # the programs for which timings were withheld
 
     def launch(self, options: str, seconds: float, command: str = "train") -> Record:
-        """Also raises Disturbed. The record's `waited_seconds` went to waits and to discarded launches."""
+        """A disturbed launch is repeated, or raises Disturbed. The record's `waited_seconds` is the time lost so."""
         started = self.budget.used()
         waited = 0.0
 
@@ -48,6 +48,6 @@ class TimedProblem(Problem):
         return timing.result | {"waited_seconds": waited}
 
     def refuse_if_disturbed(self) -> None:
-        """For advice that has too few timings to compare. Raises Disturbed if other programs are the reason."""
+        """Raises Disturbed if other programs are the reason why the advice has too few timings to compare."""
         if self.disturbed_by:
             raise Disturbed(self.disturbed_by)

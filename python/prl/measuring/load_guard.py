@@ -93,7 +93,7 @@ class LoadGuard:
 
     def __init__(self) -> None:
         self._latest: Usage | None = None
-        # By cores, so that rows which need the whole machine cannot use up the patience of the others.
+        # Each number of cores has its own patience, so that rows which need the whole machine cannot use it all up.
         self._patience: dict[int, float] = {}
         self._has_announced = False
 

@@ -87,7 +87,7 @@ def failed_cells(study: StudyResults) -> list[str]:
 
 
 def withheld_runs(records: RecordSet, only: str = "") -> list[list[str]]:
-    """For each run of one study, or of all, whose timing is withheld: the programs that disturbed it."""
+    """The programs that disturbed each run whose timing is withheld, in the study `only` or in all."""
     runs = [run for run in records.plan["runs"] if run["record"] in records.withheld]
     return [records.withheld[run["record"]] for run in runs if only in ("", records.study_of(run["cell"]))]
 
