@@ -14,6 +14,7 @@ jobs=${JOBS:-$(tools/jobs.sh)}
 (($#)) || set -- asan-ubsan tsan
 export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
 export TSAN_OPTIONS="halt_on_error=1:suppressions='$PWD/tools/tsan_suppressions.txt'"
+export OMPI_MCA_btl_vader_single_copy_mechanism=none
 
 for preset; do
   make prl PRESET="$preset"
