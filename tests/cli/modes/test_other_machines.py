@@ -172,7 +172,7 @@ def test_the_memory_of_ranks_is_checked_before_they_take_it(tmp_path, learners):
     words = "--algorithm sac --env HalfCheetah-v5 --envs 2 --replay-capacity 2000000000"
     words += f" --hidden 1500,1500 --agreement {learners}"
     outcome = run(["train", *MPI, *words.split()], tmp_path)
-    assert outcome.status == 1 and "--replay-capacity" in outcome.errors and "initialising" not in outcome.errors
+    assert outcome.status == 2 and "--replay-capacity" in outcome.errors and "initialising" not in outcome.errors
 
 
 def without_pidfd_open():
@@ -209,7 +209,8 @@ def test_out_of_memory_names_the_option(tmp_path, words):
     outcome = run(
         ["train", *words.split()], tmp_path, prepare=lambda: resource.setrlimit(resource.RLIMIT_AS, (2**29, 2**29))
     )
-    assert outcome.status == 1 and words.split()[-2] in outcome.errors and "--hidden" not in outcome.errors
+    # On a machine with less memory than the estimate, the run is refused before it allocates.
+    assert outcome.status in (1, 2) and words.split()[-2] in outcome.errors and "--hidden" not in outcome.errors
 
 
 def test_no_gpu_is_asked_for_before_workers_are_forked(tmp_path):
