@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/numerics/lanes.hpp"
 #include "core/numerics/matrix_product.hpp"
 #include "core/numerics/transpose.hpp"
 
@@ -119,9 +120,10 @@ void pass_back_layer(const DenseLayer& layer, const float* parameters, int rows,
   constexpr int kFewestSparseRows = 96;
   const bool skips_zeros = x.activation == Activation::kRelu && rows >= kFewestSparseRows;
   if (layer.outputs <= rows || skips_zeros) {
-    // W is transposed in parts, which are still in the cache when the product reads them.
-    constexpr int kInputsAtOnce = 64;
-    static_assert(kInputsAtOnce <= kFewestSparseRows, "A part must fit a buffer of [rows][width].");
+    // W is transposed in parts, which are still in the cache when the product reads them. With AVX-512, a product that
+    // skips zeros is fastest with 128 columns.
+    constexpr int kInputsAtOnce = kLaneCount == 16 ? 128 : 64;
+    static_assert(kInputsAtOnce <= 2 * kFewestSparseRows, "A part must fit the scratch space.");
     for (int first = 0; first < layer.inputs; first += kInputsAtOnce) {
       const IndexSpan columns{first, std::min(kInputsAtOnce, layer.inputs - first)};
       transpose(weights + area(first, layer.outputs), columns.count, layer.outputs, scratch);

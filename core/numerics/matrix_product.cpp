@@ -367,6 +367,8 @@ bool is_shallow(const MatrixProduct& p) {
   return p.depth > 0 && p.depth <= kMostShallowDepth && p.rows >= kTileRows && p.columns % kStrip == 0 && !p.adds;
 }
 
+void count_terms(const MatrixProduct& p) { terms_of_thread.computed += std::int64_t{p.rows} * p.columns * p.depth; }
+
 }  // namespace
 
 void multiply(const MatrixProduct& product) {
@@ -374,8 +376,10 @@ void multiply(const MatrixProduct& product) {
   constexpr std::ptrdiff_t kCachedFloats = 1 << 18;
   constexpr int kStreamedDepth = 8;  // for few rows and a B that no near cache holds
   constexpr int kNarrow = 64;
-  if (is_shallow(product)) return multiply_shallow(product);
-  if (multiply_sparse(product)) return;
+  const bool shallow = is_shallow(product);
+  if (!shallow && multiply_sparse(product)) return;
+  count_terms(product);
+  if (shallow) return multiply_shallow(product);
   if (product.rows < kFewRows && product.depth * product.b_stride > kCachedFloats &&
       product.columns > kLaneCount * 16) {
     multiply_streamed(product, kStreamedDepth);
@@ -399,6 +403,7 @@ void multiply(const MatrixProduct& product) {
 }
 
 void multiply_indirect(const IndirectProduct& product) {
+  count_terms(product);
   // The depth is divided into equal parts, whose rows of B stay in the first-level cache without being copied.
   const auto parts = static_cast<int>((product.depth * product.b_stride - 1) / kNearFloats + 1);
   if (parts == 1) return multiply_all_rows(product, product.adds);

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 
 namespace prl {
 
@@ -37,6 +38,13 @@ struct MatrixProduct {
   Epilogue epilogue = Epilogue::kNone;
   const float* activations = nullptr;  // laid out like C
 };
+
+// The multiply-adds of the calling thread's products. A benchmark's limit leaves out those that were skipped for a zero.
+struct TermCounts {
+  std::int64_t computed = 0;
+  std::int64_t skipped = 0;
+};
+inline constinit thread_local TermCounts terms_of_thread;
 
 // Computes C. Operands must not overlap C; no alignment is needed. Does not allocate.
 void multiply(const MatrixProduct& product);

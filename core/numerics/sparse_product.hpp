@@ -8,8 +8,8 @@
 
 namespace prl {
 
-// Computes C and returns true where that is faster than the dense product: with AVX2, for at least 64 columns, and for an A
-// whose first values are sparse enough.
+// Computes C and returns true where that is faster than the dense product: with AVX2, or with AVX-512 on Zen 5, for at least
+// 64 columns, and for an A whose first values are sparse enough.
 bool multiply_sparse(const MatrixProduct& p);
 
 }  // namespace prl

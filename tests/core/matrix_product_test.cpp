@@ -131,7 +131,7 @@ TEST_CASE("Leaving out the zeros of a wide layer changes no element, in its bloc
   const bool transposed = GENERATE(false, true);
   const bool with_bias = GENERATE(false, true);
   for (const int rows : {18, 64, 323}) {
-    for (const int columns : {64, 139}) {
+    for (const int columns : {64, 139, 200, 256}) {
       for (const int depth : {5, 64, 128, 131}) check_product({rows, columns, depth}, transposed, with_bias, 1, true);
     }
   }
@@ -174,6 +174,21 @@ TEST_CASE("An epilogue is applied once, to the finished sum, whichever kernel ta
     }
     REQUIRE(wrong == 0);
   }
+}
+
+TEST_CASE("Every term counts once, and only a zero's terms count as skipped") {
+  constexpr int kRows = 70;
+  constexpr int kDepth = 130;
+  constexpr int kColumns = 200;
+  const bool sparse = GENERATE(false, true);
+  std::vector<float> a = random_floats(prl::area(kRows, kDepth), 1);
+  for (float& value : a) value = sparse && value < 0.3F ? 0.0F : value;
+  const std::vector<float> b = random_floats(prl::area(kDepth, kColumns), 2);
+  std::vector<float> c(prl::area(kRows, kColumns));
+  prl::terms_of_thread = {};
+  prl::multiply_whole(kRows, kDepth, kColumns, a.data(), b.data(), c.data());
+  CHECK(prl::terms_of_thread.computed + prl::terms_of_thread.skipped == kRows * kDepth * kColumns);
+  CHECK(prl::terms_of_thread.skipped <= std::ranges::count(a, 0.0F) * kColumns);
 }
 
 TEST_CASE("Operands need no alignment") {

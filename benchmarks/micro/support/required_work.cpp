@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "core/numerics/matrix_product.hpp"
 #include "parallel/transport/usable_cores.hpp"
 
 namespace prl {
@@ -22,9 +23,16 @@ double weights_of(const NetworkLayout& layout) {
   return weights;
 }
 
+double take_computed_share() {
+  const TermCounts terms = std::exchange(terms_of_thread, {});
+  if (terms.skipped == 0) return 1.0;
+  return static_cast<double>(terms.computed) / static_cast<double>(terms.computed + terms.skipped);
+}
+
 }  // namespace
 
 void require(benchmark::State& state, RequiredWork work) {
+  work.flops *= take_computed_share();
   const double threads = state.threads();
   const std::pair<const char*, double> parts[] = {{"flops", work.flops},
                                                   {"read_bytes", work.read_bytes},

@@ -23,7 +23,8 @@ struct RequiredWork {
 };
 
 // Adds the work to the benchmark's counters (`work_flops`, ...). Threads that Google Benchmark has started share its
-// iterations, so each has that part of the work.
+// iterations, so each has that part of the work. The flops are reduced by the share of terms that this thread's products
+// have skipped since the last call.
 void require(benchmark::State& state, RequiredWork work);
 
 // `workers`, or the usable cores where those are fewer.
