@@ -1,7 +1,7 @@
 """What worker 0 sends and spends in a round, and the bandwidth below which a codec saves time.
 
-Between P workers on a link of B bytes/s, a gradient of S bytes takes 2 S (P - 1) / P / B seconds. Encoded into S_c
-bytes, it takes encode + S_c (P - 1) / B + P decode.
+Between two workers on a link of B bytes/s, a gradient of S bytes takes S / B seconds. Encoded into S_c bytes, it takes
+encode + S_c / B + 2 decode.
 """
 
 from __future__ import annotations
@@ -75,8 +75,8 @@ class Cost:
     encoded_bytes: float
     decoded_once: bool = False  # PowerSGD decodes only the sum, and other codecs decode every worker's gradient
 
-    def computing_seconds(self, workers: int) -> float:
-        return self.encode_seconds + (1 if self.decoded_once else workers) * self.decode_seconds
+    def computing_seconds(self) -> float:
+        return self.encode_seconds + (1 if self.decoded_once else 2) * self.decode_seconds
 
 
 def median_cost(runs: Sequence[Record], codec: str, floats: int) -> Cost:
@@ -85,19 +85,17 @@ def median_cost(runs: Sequence[Record], codec: str, floats: int) -> Cost:
     return Cost(**medians, decoded_once=codec.startswith("power-sgd"))
 
 
-def _sent_bytes(floats: int, cost: Cost | None, workers: int) -> float:
-    return (workers - 1) * (cost.encoded_bytes if cost else 2 * _FLOAT_BYTES * floats / workers)
-
-
-def exchange_model_seconds(floats: int, cost: Cost | None, workers: int, bytes_per_second: float) -> float:
+def exchange_model_seconds(floats: int, cost: Cost | None, bytes_per_second: float) -> float:
     """Without a `cost`, the gradient is not encoded."""
-    return _sent_bytes(floats, cost, workers) / bytes_per_second + (cost.computing_seconds(workers) if cost else 0)
+    if cost is None:
+        return _FLOAT_BYTES * floats / bytes_per_second
+    return cost.encoded_bytes / bytes_per_second + cost.computing_seconds()
 
 
-def crossover_bytes_per_second(floats: int, cost: Cost, workers: int) -> float:
+def crossover_bytes_per_second(floats: int, cost: Cost) -> float:
     """The bandwidth below which the codec saves time, or 0 if it never does."""
-    saved = _sent_bytes(floats, None, workers) - _sent_bytes(floats, cost, workers)
-    return max(0.0, saved / cost.computing_seconds(workers))
+    saved = _FLOAT_BYTES * floats - cost.encoded_bytes
+    return max(0.0, saved / cost.computing_seconds())
 
 
 def _codecs_and_lengths(study: StudyResults) -> list[tuple[str, int]]:
@@ -108,7 +106,7 @@ def crossovers(study: StudyResults) -> Iterator[Measured]:
     """The bandwidth at which each codec breaks even, in Gb/s."""
     for codec, floats in _codecs_and_lengths(study):
         costs = [median_cost([run], codec, floats) for run in study.runs(_COSTS)]
-        rates = [crossover_bytes_per_second(floats, cost, study.parameters["workers"]) / GIGABIT for cost in costs]
+        rates = [crossover_bytes_per_second(floats, cost) / GIGABIT for cost in costs]
         name = f"crossover.{codec.replace(':', '-')}.{floats}"
         yield replace(study.derived(name, typical_timing(rates), [_COSTS], timed=True), basis="projected")
 
@@ -134,7 +132,7 @@ def bandwidth_figure(study: StudyResults, floats: int) -> Canvas | None:
     lines = []
     # Every third line is dashed, so that bf16 does not hide fp16.
     for (label, cost), colour, form in zip(costs.items(), cycle((BLACK, *OTHER_COLOURS)), cycle(("-", "-", "--"))):
-        times = [exchange_model_seconds(floats, cost, study.parameters["workers"], rate * GIGABIT) for rate in gigabits]
+        times = [exchange_model_seconds(floats, cost, rate * GIGABIT) for rate in gigabits]
         lines.append(Line(label, colour, gigabits, 1e3 * np.array(times), form))
     labels = {"xlabel": "bandwidth of the link each way, Gb/s", "ylabel": "predicted time of an exchange, ms"}
     return lines_figure([Panel(lines, None, xscale="log", yscale="log", **labels)])

@@ -89,5 +89,5 @@ def predicted_ratio(study: StudyResults, row: Values) -> float | None:
         return None
     floats = study.parameters["floats"]
     bandwidth = row["link_gigabits"] * GIGABIT
-    encoded = exchange_model_seconds(floats, median_cost(runs, row["codec"], floats), 2, bandwidth)
-    return encoded / exchange_model_seconds(floats, None, 2, bandwidth)
+    encoded = exchange_model_seconds(floats, median_cost(runs, row["codec"], floats), bandwidth)
+    return encoded / exchange_model_seconds(floats, None, bandwidth)

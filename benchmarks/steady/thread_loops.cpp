@@ -47,10 +47,10 @@ struct RoundTripMember {
 };
 
 struct CompressingMember {
+  static constexpr std::uint64_t kSeed = 1;
   CompressingMember(SharedMailboxes& mailboxes, int member, const CodecSetting& codec)
       : transport(mailboxes, member),
-        loop(storage.spans(), Application::kAdam, member, transport, kCountedFloats,
-             make_codec(codec, kCountedFloats, 1, member)) {}
+        loop(storage.spans(), Application::kAdam, member, transport, kCountedFloats, codec, kSeed) {}
 
   void once() { loop.once(); }
 

@@ -108,8 +108,7 @@ std::unique_ptr<GradientAgreement> make_encoded_agreement(const TrainerInputs& i
   if (c.codec.sums_factors()) {
     return std::make_unique<PowerSgdGradients>(transport, inputs.layout, c.codec.rank, c.seed);
   }
-  const std::size_t count = inputs.layout.parameter_count;
-  return std::make_unique<CompressedGradients>(transport, count, make_codec(c.codec, count, c.seed, transport.rank()));
+  return std::make_unique<CompressedGradients>(transport, inputs.layout.parameter_count, c.codec, c.seed);
 }
 
 // Each worker has parameters and a gradient of its own, and `agreement` sends messages through `transport`.

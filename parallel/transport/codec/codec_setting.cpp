@@ -79,6 +79,8 @@ const CodecRow& row_of(std::string_view text) {
 
 bool CodecSetting::sums_factors() const { return row_of(name).number == CodecNumber::kRank; }
 
+bool CodecSetting::has_error_feedback() const { return row_of(name).error_feedback; }
+
 CodecSetting parse_codec(std::string_view text) {
   const CodecRow& row = row_of(text);
   CodecSetting setting{.name = row.name};

@@ -18,6 +18,7 @@ struct CodecSetting {
   bool compresses() const { return name != "none"; }
   // Whether the workers sum low-rank factors (power_sgd.hpp). Such a codec cannot encode a single message.
   bool sums_factors() const;
+  bool has_error_feedback() const;
 
   bool operator==(const CodecSetting&) const = default;
 };

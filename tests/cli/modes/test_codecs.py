@@ -43,8 +43,11 @@ def test_worker_0_sends_its_encoded_gradient_to_the_others(tmp_path: Path, codec
     assert record["configuration"]["codec"] == codec
     updates, parameters = record["counts"]["updates"], record["counts"]["parameters"]
     assert updates == 2 * 768 // 192
-    messages = 2 * (2 if codec.startswith("power-sgd") else 1)
-    assert counted(record, "gradients") == (updates * 2 * encoded_bytes(codec, parameters), updates * messages)
+    # Of three workers, each sends the others two slices of a rounded gradient, or the whole of a sparse one.
+    is_sliced = codec in ("fp16", "bf16", "int8")
+    sent = 2 * encoded_bytes(codec, math.ceil(parameters / 3)) if is_sliced else encoded_bytes(codec, parameters)
+    messages = 2 * (2 if is_sliced or codec.startswith("power-sgd") else 1)
+    assert counted(record, "gradients") == (updates * 2 * sent, updates * messages)
 
 
 @pytest.mark.parametrize("codec", ("int8", "top-k:0.05", "power-sgd:2"))

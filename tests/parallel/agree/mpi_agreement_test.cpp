@@ -82,16 +82,17 @@ void encoded_parameters_equal_serial(MpiSession& session, MpiCheck& check, std::
   for (const char* name : {"fp16", "bf16", "int8", "top-k:0.05", "random-k:0.05"}) {
     const CodecSetting setting = parse_codec(name);
     MpiTransport transport(session);
-    auto codec = make_codec(setting, count, kSeed, session.rank());
-    const std::size_t encoded_bytes = codec->encoded_bytes();
-    CompressedGradients agreement(transport, count, std::move(codec));
+    const std::size_t slices = encoded_slices(setting, session.size());
+    const std::size_t message_bytes = make_codec(setting, (count + slices - 1) / slices, kSeed, 0)->encoded_bytes();
+    const std::size_t encoded_bytes = slices > 1 ? 2 * message_bytes : message_bytes;
+    CompressedGradients agreement(transport, count, setting, kSeed);
     const std::vector<float> parameters = learn_as_member(session.rank(), session.size(), agreement, count, kUpdates);
     check(parameters == encoded_by_hand(setting, kSeed, session.size(), count, kUpdates),
           "parameters from encoded gradients are the serial ones");
     const auto ranks = static_cast<std::uint64_t>(session.size());
     check(sum_over_ranks(session, transport.ledger().of(Purpose::kGradients).bytes) ==
               kUpdates * encoded_bytes * ranks * (ranks - 1),
-          "encoded gradients move S_c P (P - 1) bytes");
+          "each rank sends each other one an encoded gradient, or two encoded slices");
   }
 }
 

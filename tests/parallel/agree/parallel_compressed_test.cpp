@@ -46,7 +46,7 @@ std::vector<Outcome> learn(int members, std::size_t count, const MakeAgreement& 
 
 std::vector<Outcome> learn_encoded(const CodecSetting& setting, int members, std::size_t count) {
   return learn(members, count, [&](Transport& transport) {
-    return std::make_unique<CompressedGradients>(transport, count, make_codec(setting, count, kSeed, transport.rank()));
+    return std::make_unique<CompressedGradients>(transport, count, setting, kSeed);
   });
 }
 
@@ -74,22 +74,31 @@ TEST_CASE("all members step by the sum of what was decoded, in member order") {
   }
 }
 
-TEST_CASE("a member sends its encoded gradient to every other and nothing else") {
-  constexpr std::size_t kCount = 1000;
-  const std::pair<const char*, std::uint64_t> lengths[] = {{"fp16", 2 * kCount},
-                                                           {"bf16", 2 * kCount},
-                                                           {"int8", kCount + 4 * 4},
-                                                           {"top-k:0.1", 8 * 100},
-                                                           {"random-k:0.1", 4 * 100}};
-  for (const auto& [name, bytes] : lengths) {
-    for (const int members : {1, 2, 5}) {
-      const auto others = static_cast<std::uint64_t>(members - 1);
-      for (const Outcome& outcome : learn_encoded(parse_codec(name), members, kCount)) {
-        CHECK(outcome.gradients.bytes == kUpdates * bytes * others);
-        CHECK(outcome.gradients.messages == kUpdates * others);
-        CHECK(outcome.control.bytes == 0);
-      }
+TEST_CASE("a member sends each other one its whole encoded gradient, or two encoded slices") {
+  struct Case {
+    const char* codec;
+    int members;
+    std::uint64_t messages;
+    std::uint64_t message_bytes;
+  };
+  for (const Case& c : {Case{"fp16", 1, 1, 2000}, Case{"fp16", 2, 1, 2000}, Case{"bf16", 2, 1, 2000},
+                        Case{"int8", 2, 1, 1016}, Case{"fp16", 5, 2, 400}, Case{"bf16", 3, 2, 668},
+                        Case{"int8", 5, 2, 204}, Case{"top-k:0.1", 5, 1, 800}, Case{"random-k:0.1", 5, 1, 400}}) {
+    const auto others = static_cast<std::uint64_t>(c.members - 1);
+    for (const Outcome& outcome : learn_encoded(parse_codec(c.codec), c.members, 1000)) {
+      CHECK(outcome.gradients.bytes == kUpdates * others * c.messages * c.message_bytes);
+      CHECK(outcome.gradients.messages == kUpdates * others * c.messages);
+      CHECK(outcome.control.bytes == 0);
     }
+  }
+}
+
+TEST_CASE("gradients that are rounded twice stay near the plain sum") {
+  constexpr std::size_t kCount = 1001;
+  constexpr int kMembers = 5;
+  const std::vector<float> plain = joined_by_hand(kCount, kMembers, kUpdates);
+  for (const auto& [codec, precision] : {std::pair{"fp16", 0x1p-10}, {"bf16", 0x1p-7}, {"int8", 0x1p-6}}) {
+    CHECK(relative_distance(learn_encoded(parse_codec(codec), kMembers, kCount)[0].parameters, plain) < precision);
   }
 }
 

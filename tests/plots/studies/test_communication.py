@@ -10,25 +10,20 @@ from prl.suite.plots.communication import Cost, bytes_to_target, crossover_bytes
 FLOATS = 250_000  # a megabyte
 
 
-@pytest.mark.parametrize("workers", [2, 4])
-def test_at_the_crossover_both_take_the_same_time(workers):
+def test_at_the_crossover_both_take_the_same_time():
     cost = Cost(encode_seconds=30e-6, decode_seconds=20e-6, encoded_bytes=1e5)
-    rate = crossover_bytes_per_second(FLOATS, cost, workers)
-    saved = 2 * 1e6 * (workers - 1) / workers - 1e5 * (workers - 1)
-    assert rate == pytest.approx(saved / (30e-6 + workers * 20e-6))
-    plain = exchange_model_seconds(FLOATS, None, workers, rate)
-    assert exchange_model_seconds(FLOATS, cost, workers, rate) == pytest.approx(plain)
+    rate = crossover_bytes_per_second(FLOATS, cost)
+    assert rate == pytest.approx((1e6 - 1e5) / (30e-6 + 2 * 20e-6))
+    assert exchange_model_seconds(FLOATS, cost, rate) == pytest.approx(exchange_model_seconds(FLOATS, None, rate))
 
 
-def test_factors_are_multiplied_once_whatever_the_number_of_workers():
+def test_factors_are_multiplied_once():
     factors = Cost(encode_seconds=30e-6, decode_seconds=20e-6, encoded_bytes=1e5, decoded_once=True)
-    assert exchange_model_seconds(FLOATS, factors, 4, 1e9) == pytest.approx(30e-6 + 3e5 / 1e9 + 20e-6)
+    assert exchange_model_seconds(FLOATS, factors, 1e9) == pytest.approx(30e-6 + 1e5 / 1e9 + 20e-6)
 
 
-def test_a_codec_whose_all_gather_moves_more_never_wins():
-    half = Cost(encode_seconds=1e-6, decode_seconds=1e-6, encoded_bytes=5e5)
-    assert crossover_bytes_per_second(FLOATS, half, 2) > 0
-    assert crossover_bytes_per_second(FLOATS, half, 8) == 0
+def test_a_codec_that_makes_a_gradient_larger_never_wins():
+    assert crossover_bytes_per_second(FLOATS, Cost(encode_seconds=1e-6, decode_seconds=1e-6, encoded_bytes=2e6)) == 0
 
 
 def test_costs_are_read_by_codec_and_length() -> None:
