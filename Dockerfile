@@ -1,4 +1,4 @@
-# An image that runs the quick profile, and writes results/quick/ below the working folder (docs/reproducing.md).
+# An image that runs the quick profile, and writes results/quick/ below the working folder (docs/setting-up.md).
 ARG BASE=docker.io/library/debian:12
 FROM ${BASE}
 

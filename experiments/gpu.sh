@@ -83,7 +83,7 @@ fi
 first_program=gpu_kernels
 parts=(--kernels "$build/gpu_kernels")
 omit_kernels() { # REASON
-  [ -n "$torch" ] || stop "$1. LibTorch's learners need no kernels, but a torch that computes on the GPU (docs/gpu.md)"
+  [ -n "$torch" ] || stop "$1. LibTorch's learners need no kernels, but a torch that computes on the GPU (docs/setting-up.md)"
   echo "gpu.sh: left out: the kernels and their study, as $1" >&2
   cuda=OFF
   first_program=gpu_learning

@@ -52,6 +52,17 @@ def excerpt(table: Table, columns: Sequence[str], headings: Sequence[str] = ()) 
     return Table(table.id, headings or columns, list(map(Row, cells)))
 
 
+def named_rows(table: Table) -> list[dict[str, Cell]]:
+    """The rows that were run, each as its cells by their headings. Text and whole numbers stay comparable."""
+    return [
+        {
+            heading: cell if isinstance(cell, int) else _without_interval(cell)
+            for heading, cell in zip(table.columns, row.cells, strict=True)
+        }
+        for row in table.measured
+    ]
+
+
 def ppo_speedups(study: StudyResults) -> Table:
     """The parallel rows of the PPO document's table of speedups, and the last row of its table of scaling."""
     speedup, scaling = study.item("speedup"), study.item("scaling")

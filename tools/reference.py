@@ -1,4 +1,4 @@
-"""Stores a run's records in results/reference, and redraws the stored reports. results/README.md has the steps.
+"""Stores a run's records in results/reference, and redraws the stored reports. CONTRIBUTING.md has the steps.
 
     python -m tools.reference store results/default results/reference/default
     python -m tools.reference redraw

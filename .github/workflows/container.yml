@@ -1,4 +1,4 @@
-# Builds the image and runs its quick profile as docs/reproducing.md says. Arm is what a Mac's containers run on.
+# Builds the image and runs its quick profile as docs/setting-up.md says. Arm is what a Mac's containers run on.
 name: container
 
 on:

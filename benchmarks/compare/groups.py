@@ -1,4 +1,8 @@
-"""The groups of the comparison by name: running one, and reading again what was kept of it."""
+"""The groups of the comparison by name: running one, and reading again what was kept of it.
+
+Outside the group `selection`, some rows set prl's built-in environments against a library's Python ones, so they
+compare the simulators as well as the trainers.
+"""
 
 from __future__ import annotations
 

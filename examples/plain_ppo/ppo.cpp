@@ -119,7 +119,7 @@ struct Learner::State {
 
 Learner::Learner(int seed, bool on_gpu) : state_(std::make_shared<State>()) {
   if (on_gpu && !torch::cuda::is_available()) {
-    throw std::runtime_error("LibTorch finds no CUDA device; choose another --mode, or see docs/gpu.md");
+    throw std::runtime_error("LibTorch finds no CUDA device; choose another --mode, or see docs/hardware.md");
   }
   torch::manual_seed(static_cast<std::uint64_t>(seed));
   state_->network.initialise();

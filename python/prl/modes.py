@@ -181,7 +181,7 @@ def flags_and_benchmarks() -> dict[str, tuple[str, str]]:
 
 
 def names_table() -> str:
-    """The Markdown table with which docs/modes.md opens."""
+    """The Markdown table of the modes in docs/modes.md."""
     lines = ["| name | flags of `prl train` | benchmark name |", "| --- | --- | --- |"]
     for name, (flags, benchmark) in flags_and_benchmarks().items():
         shown = f"**{name}**" if name in FIVE_MODES.values() else name

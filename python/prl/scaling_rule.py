@@ -1,7 +1,7 @@
 """What to change when a training gets more environments, and what that is predicted to cost in steps.
 
 Each environment keeps its rollout length, so the round grows. The minibatch size and the learning rate stay, so a round
-has more updates. Resets are staggered where they can be. docs/adding-workers.md has the evidence.
+has more updates. Resets are staggered where they can be. docs/results.md has the evidence.
 
 With rounds of B steps, a target takes S_min (1 + B / B_critical) steps (McCandlish et al., arXiv 1812.06162).
 """

@@ -56,10 +56,10 @@ std::string why_no_torch_gpu() {
   if (torch.cuda_version / 1000 > std::stoi(driver.version)) {
     return fmt::format(
         "LibTorch is built for CUDA {}, and the driver supports only CUDA {}: install a newer driver, or a torch for "
-        "that version (docs/gpu.md)",
+        "that version (docs/setting-up.md)",
         cuda_version_name(torch.cuda_version), driver.version);
   }
-  return fmt::format("{}; the driver supports CUDA {} (docs/gpu.md)", torch.reason, driver.version);
+  return fmt::format("{}; the driver supports CUDA {} (docs/setting-up.md)", torch.reason, driver.version);
 }
 
 std::string why_not_resident(const RunConfiguration& c) {

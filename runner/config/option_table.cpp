@@ -29,7 +29,7 @@ constexpr std::string_view kRunGroup = "Run";
 constexpr std::string_view kModeGroup = "Parallel mode";
 constexpr std::string_view kOutputGroup = "Evaluation and output";
 
-// docs/options.md states these limits.
+// docs/training.md states these limits.
 constexpr std::uint64_t kMostTrainingWorkers = 16'384;
 constexpr std::uint64_t kMostThreads = 4096;
 constexpr std::uint64_t kMostTableWorkers = 1024;

@@ -1,3 +1,12 @@
+// The accounting has these limits:
+//
+// - It counts wall-clock seconds, so a thread that has lost its core still counts as working.
+// - The parts are fitted to the window, so their sum is no check of the clocks.
+// - Steps and updates that take only microseconds are sampled. Measuring usually takes less than 1 % of a run, but 2 to
+//   3 % if rounds or synchronisations are only microseconds apart.
+// - With central inference, the wait for the slowest worker is estimated. Where all episodes end together, some
+//   synchronisation then counts as `uneven`.
+// - Between hosts, `transfer` includes all waiting that is neither serial nor uneven.
 #include "runner/loop/accounting.hpp"
 
 #include <algorithm>

@@ -88,7 +88,7 @@ AutoThreadsTrainer::AutoThreadsTrainer(const RunConfiguration& c, const NetworkL
 ThreadCounts AutoThreadsTrainer::next_threads() const {
   const RunConfiguration& c = configuration_;
   if (!changes_every_round_ || rounds_done_ == rounds_done_before(c)) return tuner_.threads();
-  // Tests force these changes (tests/README.md).
+  // Tests force these changes (.github/CONTRIBUTING.md).
   const std::vector<int> learning = possible_learner_threads(c, c.learner_threads);
   return {threads_.collecting % c.workers + 1, learning[static_cast<std::size_t>(rounds_done_ / 2) % learning.size()]};
 }

@@ -64,9 +64,8 @@ def test_the_list_names_the_programs_beside_standard_output(rows, monkeypatch, c
     assert run_all.main(["--list"]) == 0
     listed = capsys.readouterr()
     assert listed.out.splitlines() == [short_name(row.name) for row in rows]
-    manual = (ROOT / "docs/benchmarks.md").read_text()
     for program in {row.program for row in rows}:
-        assert str(program) in listed.err and f"`{program.name}`" in manual
+        assert str(program) in listed.err
 
 
 @pytest.mark.parametrize("seconds", [1.0, 0.0031, 0.045])

@@ -132,7 +132,7 @@ class Victims:
             self.shared_files |= _shared_files_of(pid)
         ages = _parents_and_ages(members)
         # Actors on MPI have joined when they are called so: of those that are killed before, some leave Open MPI unable to
-        # start any more (docs/modes.md), and the run goes on with fewer.
+        # start any more, and the run goes on with fewer.
         workers = {
             pid: age
             for pid, (parent, age) in ages.items()

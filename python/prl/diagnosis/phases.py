@@ -1,4 +1,15 @@
-"""Turns a journal (prl/watching/journal.py) into the seconds of each phase, over whole iterations if there are any."""
+"""Turns a journal (prl/watching/journal.py) into the seconds of each phase, over whole iterations if there are any.
+
+    environment steps    Inside step(), with its wrappers. With subprocesses, their mean time counts.
+    the slowest worker   How much longer the slowest subprocess took than the mean.
+    vector environment   The remainder of a vector step: messages, pickling and vector wrappers.
+    inference            From a call of a network until the next step.
+    learning             Stable-Baselines3's train(), or from a call of a network until an optimiser's step.
+    evaluation           Steps and inference under a function named like `evaluate` or `test`, unless all steps are.
+    logging and saving   TensorBoard, torch.save, savefig, and Stable-Baselines3's logger and save().
+
+The phases add up to the wall time. The first iteration does not count, and steps/s leave evaluation out.
+"""
 
 from __future__ import annotations
 

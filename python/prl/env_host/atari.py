@@ -1,4 +1,18 @@
-"""One worker's Atari games, in ale-py's C++ vector environment, which also does the standard preprocessing."""
+"""One worker's Atari games, in ale-py's C++ vector environment, which also does the standard preprocessing.
+
+    preprocessing                                       --env-arg to change it
+    four frames a step, with the last two's maximum     frameskip, maxpool
+    grey, 84x84, four stacked                           grayscale, img_height, img_width, stack_num
+    sticky actions with probability 0.25                repeat_action_probability
+    up to 30 no-ops and FIRE after a reset              noop_max, use_fire_reset
+    rewards clipped to [-1, 1] for learning             reward_clipping
+
+Each of these arguments makes a lost life end the learner's episode:
+
+    terminal_on_life_loss=true    The game goes on, and returns are of the game, as in Stable-Baselines3.
+    life_loss_info=true           The game goes on, and returns are of one life.
+    episodic_life=true            The game restarts, and returns are of the first life.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,9 @@
 
 Such an environment is deterministic by itself, but would take numbers from its neighbours in the same interpreter, so
 results would depend on the number of workers. Exchanging the states takes time, and other environments are spared it.
+
+An instance gets the copies if its `reset` or its first three steps draw from these generators. Whenever prl seeds an
+instance, it also seeds the generators that the module seeded on import, and PyTorch's if the module imports PyTorch.
 """
 
 from __future__ import annotations

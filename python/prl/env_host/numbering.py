@@ -1,4 +1,19 @@
-"""Explains the numbers that a factory's instances get, and what to do if only some instances can be made."""
+"""Explains the numbers that a factory's instances get, and what to do if only some instances can be made.
+
+    instance                            its worker_index
+    training                            from 1, or from 0 with --worker-index-base 0
+    a training's evaluations            the numbers above the training's
+    prl evaluate                        the numbers above those, which the policy stores
+    the one that reads the spaces       0; under MPI, the rank; with --spawn-actors, also 999, 998 and so on
+    the replay check's second one       900; in advice and studies 1, or under MPI the number of ranks
+    in prl tune                         the same, but 1,000 apart for each worker
+
+--first-worker-index says where the numbers begin. A policy does not store --worker-index-base, so prl evaluate needs it
+again. A resumed run has the training's numbers again, so its environments should append to their logs.
+
+If a final evaluation cannot make all its instances, prl closes the training's, and makes new ones until a constructor
+fails. If it can make none, the run saves its files and fails.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Gives the agents of a PettingZoo parallel environment equal spaces, so that they can share one policy."""
+"""Gives the agents of a PettingZoo parallel environment equal spaces, so that they can share one policy.
+
+Observations are padded with zeros and get the agent's number. Discrete actions that an agent lacks are masked, and
+continuous ones are dropped. The agents cannot mix these two kinds. To act with a policy whose header has
+`rescaled_actions`, give `rescale=True` to prl.PaddedAgents.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,9 @@
 
 It steps instances as the training does, in the interpreter that has described the spaces and is never trained in.
 envs/external/replay_check.cpp asks for it, and ends a call of the environment that outlasts --env-timeout.
+
+A play has at most 128 steps, and fewer of a slow environment. The check gives up with a warning if a call fails or is
+too slow. Weak unseeded noise in a physics engine passes (solver_drift.py), and an EnvPool without a seed is omitted.
 """
 
 from __future__ import annotations
@@ -43,7 +46,7 @@ _TELLING_STARTS = 5
 _CAUSES = (Kind.OWN_GENERATOR, Kind.TORCH_RANDOM)
 _KEPT_VALUES = 16384
 # The second instance's number lies above those of training and evaluation, and below those of spawned actors and of the
-# next worker of prl tune (envs/README.md).
+# next worker of prl tune (numbering.py).
 _SPARE_OFFSET = 900
 # After this time, counted from the end of its first reset, an instance that plays alone gets no further call.
 _SECONDS_ALONE = 10.0

@@ -1,6 +1,19 @@
-"""Fills a template of plots/templates/, and makes the files of its page. plots/README.md says what a template may use.
+"""Fills a template of plots/templates/, and makes the files of its page.
 
 A template prints values, never markup: text is escaped, and numbers get their format here.
+
+It gets the folder's `results` (results.py), and that of a study also gets `study`.
+
+    show(item)                           shows a table or a figure that has runs, and writes its files
+    {% call show(item) %}text            gives the item this title or caption
+    save(item)                           only writes the item's files
+    {% call fold("title") %}             makes a collapsed section
+    link("text", "studies/ppo")          links to a page if the report has it
+    module("plots.grid")                 imports a module that makes tables or figures
+    figure("name", function, results)    makes a figure of a function that draws
+
+The filters number, fixed, whole, percent, seeds, size and duration choose a number's format. `listed` writes
+'a, b and c', and `code` and `block` show a command.
 """
 
 from __future__ import annotations

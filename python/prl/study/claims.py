@@ -1,4 +1,4 @@
-"""Claims as data: each is a few limits on estimates. docs/documents.md has the keys."""
+"""Claims as data: each is a few limits on estimates. docs/writing-a-study.md has an example."""
 
 from __future__ import annotations
 

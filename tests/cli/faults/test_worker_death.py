@@ -134,7 +134,7 @@ def test_workers_die_with_their_parent(tmp_path: Path, mode: str) -> None:
 
 
 def test_ranks_die_with_their_launcher(tmp_path: Path) -> None:
-    """mpirun ends them, and has a second for it: Open MPI's own files may stay. See docs/checkpoints.md."""
+    """mpirun ends them, and has a second for it: Open MPI's own files may stay. See docs/training.md."""
     program = start(tmp_path, "mpi --workers 2")
     program.await_workers(2)
     os.kill(program.process.pid, signal.SIGKILL)

@@ -160,7 +160,8 @@ def test_a_network_that_cannot_reach_the_workers_is_refused(options, named):
 def test_the_pages_code_runs(tmp_path):
     (tmp_path / "ppo.py").write_text(AGENT)
     script = ""
-    for language, code in re.findall(r"```(\w+)\n(.*?)```", (ROOT / "docs/your-network.md").read_text(), re.DOTALL):
+    blocks = re.findall(r"```(\w+)\n(.*?)```", (ROOT / "docs/python.md").read_text(), re.DOTALL)
+    for language, code in (block for block in blocks if "Net" in block[1]):
         if file := re.match(r"# (\w+\.py)\n", code):
             (tmp_path / file[1]).write_text(code)
         elif language == "python":

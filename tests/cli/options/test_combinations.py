@@ -1,6 +1,16 @@
 """Any combination of options trains, saves, resumes and exports, or is refused with status 2 and an option's name.
 
-A refused draw is changed and tried again until it trains. tests/README.md says how to run thousands.
+A refused draw is changed and tried again until it trains.
+
+The draws come from --help-all, so a new option joins them. After you add one, run thousands under the sanitizers:
+
+    make build
+    make prl PRESET=asan-ubsan CMAKE_ARGS=-DCMAKE_CXX_FLAGS=-D_GLIBCXX_ASSERTIONS
+    ninja -C build-asan-ubsan prl_torch_library
+    export PRL_BUILD_DIR=build-asan-ubsan PRL_SCREENING_BUILD_DIR=build PRL_DRAWS=2000
+    .venv/bin/python -m pytest -n auto tests/cli/options/test_combinations.py
+
+The screening build speeds up three draws of four, which then omit the leak check. PRL_FIRST_DRAW=N starts at seed N.
 """
 
 import os
@@ -63,7 +73,7 @@ def train_first_half(folder, draw, program=PRL):
 
 
 def resumes_exactly(configuration):
-    """As docs/checkpoints.md promises."""
+    """As docs/training.md promises."""
     in_python = ":" in configuration["environment"]
     return configuration["schedule"] != "free-running" and not in_python and not configuration["cut_stragglers"]
 

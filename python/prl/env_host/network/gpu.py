@@ -21,7 +21,7 @@ def prepare_gpu() -> None:
         built_for = f"CUDA {torch.version.cuda}" if torch.version.cuda else "CPUs only"
         raise ContractError(
             f"--device cuda: its PyTorch {torch.__version__} is built for {built_for} and finds no GPU: "
-            "install one that fits the driver (docs/gpu.md), or omit --device"
+            "install one that fits the driver (docs/setting-up.md), or omit --device"
         )
     torch.backends.cuda.matmul.allow_tf32 = False
     torch.backends.cudnn.allow_tf32 = False

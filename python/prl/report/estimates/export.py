@@ -1,4 +1,14 @@
-"""All estimates of a set of records, and their unrounded form in estimates.json (docs/run-record.md)."""
+"""All estimates of a set of records, and their unrounded form in estimates.json (docs/run-record.md).
+
+Besides the fields that the manual explains, a row has these:
+
+    comparison, quantity, estimator, subject, baseline    what was compared, and how
+    cells        the configurations whose records went into it
+    censored     which of value, low and high are infinite
+    unreached    subject or baseline, if at least half of their seeds missed the target
+    among        the number of intervals that hold together with that confidence
+    bound        the physical limit, which the checks in `faults` use
+"""
 
 from __future__ import annotations
 

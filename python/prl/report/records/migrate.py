@@ -1,6 +1,6 @@
 """Upgrades what older releases stored, in memory. No other file knows their layouts.
 
-Version 1 of plan.json stores only users' studies, and version 2 stores every study. docs/run-record.md has the layout.
+Version 1 of plan.json stores only users' studies, and version 2 stores every study. plan_file.py has the layout.
 """
 
 from __future__ import annotations

@@ -18,7 +18,7 @@ from prl.report.tables import Code, Row, Table
 from prl.shell_text import pasteable
 from prl.study.quantities import whole_run_seconds
 
-# Repeated speedups of whole runs differ by up to this share (docs/measuring.md).
+# Repeated speedups of whole runs differ by up to this share.
 NOISE = 0.06
 # With four digits, the quotient of two times gives the speedup to its last digit.
 _DIGITS_OF_SECONDS = 3  # of the shortest run

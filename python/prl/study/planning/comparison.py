@@ -1,6 +1,6 @@
 """A study's comparisons. Each has a quantity, the configurations to measure ('subjects') and their baseline.
 
-docs/writing-a-study.md describes the keys of a [[comparison]], and python/prl/report/estimates/ makes its estimates.
+schema.py describes the keys of a [[comparison]], and python/prl/report/estimates/ makes its estimates.
 """
 
 from __future__ import annotations

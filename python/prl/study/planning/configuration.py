@@ -37,7 +37,7 @@ def whole_number(text: str) -> int | None:
 
 @dataclass(frozen=True)
 class Configuration:
-    """One configuration of a study. Its fields are the keys of a study file (docs/writing-a-study.md)."""
+    """One configuration of a study. Its fields are the keys of a study file (schema.py)."""
 
     name: str
     group: str

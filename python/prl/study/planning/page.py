@@ -1,4 +1,4 @@
-"""What a study's file says of its page: the keys of [page] and of [[figure]]. docs/writing-a-study.md has them."""
+"""What a study's file says of its page: the keys of [page] and of [[figure]]. schema.py has them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The form of a study's file, which docs/writing-a-study.md describes: its keys and the types of their values."""
+"""The keys of a study's file, and the types of their values. Those without a note are in docs/writing-a-study.md."""
 
 from __future__ import annotations
 
@@ -74,7 +74,15 @@ class _Keys(BaseModel):
 
 
 class Command(_Keys):
-    """The keys of a cell that runs a user's trainer."""
+    """The keys of a cell that runs a user's trainer.
+
+    command      text or a list of words, which gets none of the study's options
+    run_seconds  the time limit of a run, with its start-up (default: 600)
+    directory    the command's working folder, relative to the study's
+    returns      "training" or "evaluation", where the name of the tag or file misleads
+
+    The others mean the same as the options of `prl reproduce`. A cell without {workers} may give its `workers`.
+    """
 
     command: Names | None = None
     run_seconds: AboveZero | None = None
@@ -90,7 +98,21 @@ class Command(_Keys):
 
 
 class Runs(_Keys):
-    """The keys of a group that a cell may override. A cell's other keys are command-line options."""
+    """The keys of a group that a cell may override. A cell's other keys are command-line options.
+
+    tuning_seeds         --tune-learning-rates searches each cell's learning rate with so many seeds.
+    seconds              How long a run takes. It is ended after 20 times that, or after 3 minutes if that is more.
+    most_workers         {workers} is the number of physical cores, but at least 2 and at most this.
+    workers_divide       {workers} is 2, and the largest divisor of this number that fits the cores.
+    hosts                The number of hosts that MPI ranks span.
+    copies               In a stopwatch with turns, the cell runs so many independent copies of the serial run.
+    program              A measuring program that takes --seed N --record FILE, and writes a record of `record_kind`.
+    warm                 Cells with the same name share a process that stays alive (prl.measuring.turns).
+    omit_in              These profiles do not run it.
+    unavailable          This module:function of the build and the options returns why it cannot run, or "".
+    only_with_gpu        Machines without a GPU do not plan it.
+    when_oversubscribed  It gets at most so many replicates if its workers lack cores.
+    """
 
     replicates: Annotated[Count | str, _give("a whole number from 0, or the name of an amount")] | None = None
     first_seed: Count | None = None
@@ -143,6 +165,17 @@ class Question(_Keys):
 
 
 class Group(Cell):
+    """Cells that are compared with each other.
+
+    modes           Overlapped PPO gets lag-correction = "decoupled", unless the options have that key or a `config`.
+    scaling         "weak" says that the problem grows with the workers, as with envs = "{4*workers}".
+    baseline        Write GROUP-CELL for a cell of another group.
+    turn_rounds     In a stopwatch, give the group the option `seed` too. All rows then train that seed in turns.
+    shared_launch   One process does all runs of a replicate. It gets their options separated by --then.
+    needs_cores     Machines with fewer cores skip the group.
+    blocking_share  The share of their time in which steps wait. Above 0.5, rollout workers are never oversubscribed.
+    """
+
     cells: dict[str, Annotated[Values, _give("a table of options, like {}")]]
     options: Values = {}
     title: str | None = None
@@ -181,6 +214,19 @@ class Group(Cell):
 
 
 class Comparison(_Keys):
+    """A quantity of some configurations, alone or relative to a baseline. One with a standard id replaces those rows.
+
+    subjects   Names of the form GROUP-CELL, in which * stands for any text and {workers} for a number.
+    quantity   A function of yours may declare its kind, as with @measures(COUNT) from prl.study.kinds.
+    arguments  The quantity gets these, as in { target = 475 } for steps_to_target.
+    bound      A figure above this number fails a check. "workers" stands for the threads that can work at once.
+    among      The intervals are widened, so that so many of them hold at once.
+    fastest    A further row names the fastest subject. only_if = "has_cores" rules out oversubscribed ones.
+    optional   A subject whose records lack the quantity gets no row. Otherwise that is an error.
+    for_each   With { group = ["a", "b"] }, the entry is repeated with each value in place of {group}. A value that is
+               a table gives {group_KEY} for each of its keys.
+    """
+
     id: str
     quantity: str
     subjects: Names
@@ -210,6 +256,16 @@ class Comparison(_Keys):
 
 
 class Column(_Keys):
+    """A column has a `text`, a `comparison`, a `quantity` or a `function`, or it `shows` the number of runs.
+
+    quantity   Its default estimator is `typical`, which is meant for timings. It gets the table's `target`.
+    function   It gets the study's results and the row's values, and returns a number, an estimate, text or None.
+    cell       The column describes this configuration in place of the row's.
+    otherwise  This text stands where there is no figure.
+    interval   It gets a "column" of its own, or follows the figure "inline".
+    digits     The significant digits, after the figure has been multiplied by `scale`.
+    """
+
     heading: str
     id: str | None = None  # takes the place of the heading in the ids of its estimates
     text: str | None = None
@@ -245,6 +301,11 @@ class Column(_Keys):
 
 
 class DeclaredTable(_Keys):
+    """Braces in a column name a value of the row. A row with `only` has figures only under those headings.
+
+    The text in `oversubscribed` is added to the label of a row that has more busy workers than cores.
+    """
+
     id: str
     title: str
     rows: Annotated[list[Values | str] | Values | str, _give("a list of tables and names, a table, or a name")]
@@ -280,6 +341,12 @@ class Fold(_Keys):
 
 
 class Page(_Keys):
+    """`findings` open the page, so word each to be true for any value. A `fold` is a collapsed section.
+
+    In a sentence, {ID %}, {ID whole} and {ID seeds} choose an estimate's format, and {ID value} omits its interval.
+    `template` names a file in plots/templates/studies/, for sentences that need conditions.
+    """
+
     findings: Texts = ()
     shows: Texts = ()
     method: Texts = ()
@@ -288,6 +355,22 @@ class Page(_Keys):
 
 
 class StudyFile(_Keys):
+    """The keys at the top of the file.
+
+    question, left_out  A sentence and a list of sentences for the page.
+    order               The suite's studies run in this order.
+    profiles            With `checked_seeds`, so many seeds of each untimed cell must end with the stored digests.
+    directory           The folder in which runs start, and to which relative paths refer (default: the file's).
+    profile_seeds       Groups without `first_seed` add the profile's `seed_offset` to their seeds.
+    default_options     With false, prl adds no evaluations and no warm-up to the options.
+    on_request_in       These profiles run the study, or its `on_request_groups`, only when --only names it.
+    uses                Groups of built-in studies, such as "stopwatch.sac", that are also run for this page.
+    pendulum_optimum    The best possible return on Pendulum-v1 is computed for the page.
+    derived             This module:function yields estimates that no comparison can express, such as a slope.
+    parameters          The tables and functions share these values.
+    tables              CI checks that these tables have a measured row.
+    """
+
     title: str = ""
     question: str = ""
     order: Number = 1000

@@ -1,6 +1,6 @@
 """A study's tables, as its file declares them: rows that name configurations, and columns that name estimates.
 
-docs/writing-a-study.md describes the keys of a [[table]], and prl/report/declared_tables.py fills it in.
+schema.py describes the keys of a [[table]], and prl/report/declared_tables.py fills it in.
 """
 
 from __future__ import annotations

@@ -1,4 +1,16 @@
-"""The content of plan.json, which tells the report what was to be run and why a run is missing."""
+"""The content of plan.json, which tells the report what was to be run and why a run is missing.
+
+Version 2 has these fields:
+
+    build, machine, profile    what made the runs
+    studies                    each study's file as `source`; one that is `retired` has only a `title`
+    comparisons                those of each study that is not `built_in`, including the standard ones
+    cells, runs                the configurations with their options, and the runs with their commands and records
+    unavailable, failures      why a configuration was not run, and why a run failed
+    calibration, reinforce     the measurements that the emulated step costs come from
+    endings                    why a comparison got no more pairs, which its interval takes into account
+    stale                      the configurations whose records are an earlier run's, with its build and machine
+"""
 
 from __future__ import annotations
 

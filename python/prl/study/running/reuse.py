@@ -3,6 +3,8 @@
 A stored run stands for a planned one that has the same options and seed, if both are untimed and repeat bitwise.
 The code may have changed for any one configuration, so one seed of each is trained again first and must end the same.
 A record that is taken over gets the planned run's name, so it stays up to date as long as a trained one would.
+It has no timings, and keeps the `provenance` and `machine` of its training. Its field `reused` names the source in
+`from`, its file there in `record`, and the run that was trained again in `checked_by`.
 """
 
 from __future__ import annotations
