@@ -338,7 +338,7 @@ void add_synchronisation_options(OptionList& options, RunConfiguration& c) {
           "one-barrier and auto also suit --collect processes --agreement all-reduce");
   options
       .add("--broadcast", choice_of(c.broadcast, kBroadcastNames),
-           "send weights to every MPI rank, or once to each host")
+           "send weights to every MPI rank, or once to each host, whose ranks must share a user and a container")
       .of_mode(
           "--broadcast hosts is for MPI ranks that all act with the same weights of a central learner: give --collect "
           "mpi with it, and omit --agreement, --inference and --schedule async");

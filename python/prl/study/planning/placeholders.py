@@ -1,13 +1,13 @@
 """The placeholders of a study file, such as {workers} and {4*workers}.
 
-    {workers}                 In a cell's name, it repeats the cell for each number of workers.
-    {4*workers}               A multiple of the number of workers, or of an amount.
-    {8/workers}               The quotient, rounded up, as an option's whole value.
-    {one_worker_less}         One less than {workers}, which leaves a core to a learner.
-    {sweep_envs}, {sweep_round}, {sweep_minibatch}    Sizes that fit all those numbers of workers.
-    {all_cores}               The number of this machine's physical cores.
-    {replicate}               The number of the replicate.
-    {seeds}, or any amount    The profile's value.
+{workers}                 In a cell's name, it repeats the cell for each number of workers.
+{4*workers}               A multiple of the number of workers, or of an amount.
+{8/workers}               The quotient, rounded up, as an option's whole value.
+{one_worker_less}         One less than {workers}, which leaves a core to a learner.
+{sweep_envs}, {sweep_round}, {sweep_minibatch}    Sizes that fit all those numbers of workers.
+{all_cores}               The number of this machine's physical cores.
+{replicate}               The number of the replicate.
+{seeds}, or any amount    The profile's value.
 """
 
 from __future__ import annotations
