@@ -43,6 +43,24 @@ def test_a_redrawing_removes_what_it_no_longer_writes_unless_the_user_changed_it
     assert files_in(tmp_path) == {"report.md": b"2", "machines.md": b"m"} | mine
 
 
+def test_a_redrawing_keeps_every_edit_of_a_file_that_it_replaces(tmp_path):
+    write(tmp_path, FIRST)
+    edits = [b"first edit", b"second edit", b"third edit"]
+    for edit in edits:
+        put(tmp_path, {"report.md": edit})
+        write(tmp_path, FIRST | {"figures/a.svg": b"redrawn after " + edit})
+        assert (tmp_path / "report.md").read_bytes() == FIRST["report.md"]
+    assert sorted(files_in(tmp_path / EARLIER_FOLDER).values()) == edits
+
+
+def test_a_file_that_one_page_has_redrawn_for_two_is_no_edit(tmp_path):
+    write(tmp_path, FIRST)
+    write(tmp_path, {"figures/a.svg": b"a"}, "studies/s", whole=False)
+    write(tmp_path, {"figures/a.svg": b"b"}, whole=False)
+    write(tmp_path, FIRST)
+    assert files_in(tmp_path) == FIRST
+
+
 def test_one_page_leaves_the_others_and_the_files_that_they_share(tmp_path):
     write(tmp_path, FIRST)
     write(tmp_path, {"studies/s.md": b"1", "figures/a.svg": b"a", "figures/b.svg": b"b"}, "studies/s", whole=False)

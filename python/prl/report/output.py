@@ -1,6 +1,7 @@
 """Writes a report's files into its folder, and lists them there in .prl-files.json.
 
-The list tells prl's files from a user's, which are never replaced. It also tells which files a page no longer has.
+The list tells prl's files from a user's, which are never replaced. It also tells which files a page no longer has,
+and which the user has edited.
 """
 
 from __future__ import annotations
@@ -70,17 +71,42 @@ def _moved(names: Sequence[str]) -> str:
     return ", ".join(f"{kind} ({count})" if "*" in kind else kind for kind, count in kinds.items())
 
 
-def _set_aside(output: Path, paths: Sequence[Path]) -> None:
-    """Moves an older report out of the way. It is not deleted, since no list proves that each file is prl's."""
+def _unused_name(path: Path) -> Path:
+    """The path, or if that is taken, the first free one of NAME.2.EXTENSION, NAME.3.EXTENSION and so on."""
+    unused = path
+    number = 1
+    while unused.exists():
+        number += 1
+        unused = path.with_stem(f"{path.stem}.{number}")
+    return unused
+
+
+def _set_aside(output: Path, paths: Sequence[Path], description: str) -> None:
+    """Moves files out of the way. They are not deleted, since they may hold the user's work."""
     for path in paths:
-        target = output / EARLIER_FOLDER / path.relative_to(output)
+        target = _unused_name(output / EARLIER_FOLDER / path.relative_to(output))
         target.parent.mkdir(parents=True, exist_ok=True)
         path.replace(target)
         _remove_empty_folders(output, path)
     if paths:
         moved = _moved(sorted(str(path.relative_to(output)) for path in paths))
         place = output / EARLIER_FOLDER
-        print(f"prl: moved an older report, with any tables of your own, to {place}: {moved}", file=sys.stderr)
+        print(f"prl: moved {description} to {place}: {moved}", file=sys.stderr)
+
+
+def _edited(output: Path, files: Files, before: _Listed) -> list[Path]:
+    """The listed files that `files` would replace, and that the user has changed."""
+    edited = []
+    for name in files.keys() & _names(before).keys():
+        path = output / name
+        if not path.is_file():
+            continue
+        # Pages share files, and any of them may have written this one last.
+        own_checksums = {checksums.get(name) for checksums in before.values()}
+        own_checksums.add(zlib.crc32(files[name]))
+        if zlib.crc32(read_start(path)) not in own_checksums:
+            edited.append(path)
+    return edited
 
 
 def _remove(output: Path, name: str, checksum: int) -> None:
@@ -127,7 +153,9 @@ def write_parts(output: Path, parts: Mapping[str, Files], whole_report: bool = F
 
     after = {part: names for part, names in before.items() if not (whole_report and part.startswith(REPORT))}
     after |= {part: _with_other_formats(before.get(part, {}), of_part) for part, of_part in parts.items()}
-    _set_aside(output, [output / name for name in older if whole_report or name in files])
+    replaced = [output / name for name in older if whole_report or name in files]
+    _set_aside(output, replaced, "an older report, with any tables of your own,")
+    _set_aside(output, _edited(output, files, before), "the files that were edited")
     for name in listed.keys() - _names(after).keys():
         _remove(output, name, listed[name])
     # The list comes first, so that an interrupted writing leaves no file that seems to be a user's.
