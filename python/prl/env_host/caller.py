@@ -2,7 +2,7 @@
 
 Environments that it registered are registered again, and the variables of its modules and their classes get the values
 that they have there. Only a variable whose value differs is replaced, so that a worker keeps its own generators, open
-files and connections.
+files and connections. Of installed packages, only the constants of modules that define environments are handed over.
 """
 
 from __future__ import annotations
@@ -14,10 +14,12 @@ import importlib
 import io
 import os
 import pickle
+import re
 import sys
 from collections.abc import Iterator
 from enum import Enum
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from numbers import Number
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -28,6 +30,8 @@ from prl.env_host.fingerprint import Fingerprint, is_installed
 
 VARIABLE = "PRL_CALLER"
 _MOST_BYTES = 16 << 20  # of one variable; every variable is written, since any may differ
+_BASE_CLASSES = (("gymnasium", "Env"), ("pettingzoo", "ParallelEnv"), ("pettingzoo", "AECEnv"))
+_CONSTANT = re.compile(r"(\w+\.)?[A-Z][A-Z\d_]*")  # of a module or of its class
 _adopted: list[ModuleType] = []
 
 
@@ -47,11 +51,23 @@ def _pickled(value: Any) -> bytes | None:
     return None
 
 
-def _users_modules() -> Iterator[tuple[str, ModuleType]]:
-    """The modules that are not installed, each with its file."""
-    for module in list(sys.modules.values()):
+def _environment_modules() -> set[str]:
+    """The names of the imported modules that define an environment of Gymnasium or PettingZoo."""
+    classes = [getattr(sys.modules.get(package), name, None) for package, name in _BASE_CLASSES]
+    names = set()
+    while classes:
+        if found := classes.pop():
+            names.add(found.__module__)
+            classes += type.__subclasses__(found)
+    return names
+
+
+def _shared_modules() -> Iterator[tuple[str, ModuleType]]:
+    """The modules that are not installed or that define an environment, each with its file."""
+    environment_modules = _environment_modules()
+    for name, module in list(sys.modules.items()):
         file = getattr(module, "__dict__", {}).get("__file__")
-        if isinstance(file, str) and not is_installed(file):
+        if isinstance(file, str) and (name in environment_modules or not is_installed(file)):
             yield os.path.realpath(file), module
 
 
@@ -63,6 +79,23 @@ def _variables(module: ModuleType) -> dict[str, Any]:
         if issubclass(type(value), type) and value.__module__ == module.__name__ and not issubclass(value, Enum):
             variables.update({f"{name}.{inner}": one for inner, one in vars(value).items()})
     return {name: value for name, value in variables.items() if not name.endswith("__")}
+
+
+def _is_plain(value: Any) -> bool:
+    kind = type(value)
+    if kind is dict:
+        return all(map(_is_plain, value.items()))
+    if kind in (list, tuple, set, frozenset):
+        return all(map(_is_plain, value))
+    return issubclass(kind, (Number, str)) or hasattr(kind, "__array_interface__")
+
+
+def _shared_variables(module: ModuleType) -> dict[str, Any]:
+    variables = _variables(module)
+    if not is_installed(str(module.__file__)):
+        return variables
+    # A package's other variables are its caches, registries and handles, which each worker must fill for itself.
+    return {name: value for name, value in variables.items() if _CONSTANT.fullmatch(name) and _is_plain(value)}
 
 
 def _registry() -> Any:
@@ -84,12 +117,12 @@ def write(environment: str, path: str) -> None:
 
             specs[name] = _digest_of_spec(spec), cloudpickle.dumps(dataclasses.replace(spec, entry_point=maker))
     modules: dict[str, dict[str, tuple[bytes, bytes | None, bool]]] = {}
-    for file, module in _users_modules():
+    for file, module in _shared_modules():
         # The workers import the running script only if the environment's name leads to it.
         if module is sys.modules["__main__"] and Path(file).stem not in environment:
             continue
         modules[file] = {}
-        for name, value in _variables(module).items():
+        for name, value in _shared_variables(module).items():
             fingerprint = Fingerprint(value)
             data = _pickled(value) if fingerprint.is_complete else None
             modules[file][name] = fingerprint.digest, data, fingerprint.has_run
@@ -165,7 +198,7 @@ def _differences(file: str, module: ModuleType) -> dict[str, bytes | None]:
 
 
 def _adopt_imported() -> None:
-    modules = [one for one in _users_modules() if one[0] in _read()["modules"] and one[1] not in _adopted]
+    modules = [one for one in _shared_modules() if one[0] in _read()["modules"] and one[1] not in _adopted]
     _adopted.extend(module for _, module in modules)
     changed = False
     for file, module in modules:

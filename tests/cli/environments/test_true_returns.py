@@ -6,6 +6,7 @@ import threading
 import gymnasium
 import pytest
 import wrapped_envs
+from gymnasium.envs.toy_text import frozen_lake
 from program import PRL, expect_usage_error, run, train
 from workloads import evaluated, training_words
 
@@ -63,6 +64,14 @@ def test_variables_that_the_caller_changed_take_effect_or_are_refused(monkeypatc
     with pytest.raises(prl.Error, match=r"wrapped_envs\.LOG") as refusal:
         mean_return(wrapped_envs.Waged)
     assert refusal.value.status == 2
+
+
+def test_a_constant_of_an_installed_environment_that_the_caller_changed_takes_effect(monkeypatch):
+    monkeypatch.setenv("PRL_PROGRAM", str(PRL))
+    # Every step reaches a goal.
+    monkeypatch.setitem(frozen_lake.MAPS, "4x4", ["GGG", "GSG", "GGG"])
+    for env in ("gym:FrozenLake-v1", frozen_lake.FrozenLakeEnv):
+        assert mean_return(env) == 1
 
 
 def test_a_registration_that_the_caller_changed_takes_effect(monkeypatch):
