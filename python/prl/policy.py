@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import warnings
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, NoReturn
 
@@ -103,8 +102,7 @@ class Policy(network.Network):
                 return observation[key]
         elif "image_shape" not in self.header and (places := self._places_of_mask()):
             return np.asarray(observation)[..., places]
-        warnings.warn("the policy was trained with action masks, and may act illegally without one", stacklevel=3)
-        return None
+        raise Error("the policy was trained with action masks, and would act illegally without one: give action_mask")
 
     def _places_of_mask(self) -> list[int]:
         """The indices of the action mask in a flattened observation, or [] if it holds no mask."""

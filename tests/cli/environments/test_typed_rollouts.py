@@ -89,7 +89,7 @@ def test_no_action_is_illegal_in_training_in_evaluation_or_from_the_file(tmp_pat
 def test_masks_are_found_behind_wrappers_unless_they_are_switched_off(tmp_path):
     train(tmp_path, typed("wrapped_doors"), "--algorithm reinforce --max-episode-steps 9 --rounds 1")
     train(tmp_path, typed("wrapped_doors"), "--rounds 1 --save-policy run.policy")
-    with pytest.warns(UserWarning, match="mask"):
+    with pytest.raises(prl.Error, match="action_mask"):
         prl.load_policy(tmp_path / "run.policy").predict([0, 0])
     assert "illegal" in run(training_words(typed("wrapped_doors"), "--action-masks false"), tmp_path).errors
 
