@@ -105,6 +105,14 @@ constexpr const char* kProfileHelp =
     "Example:\n"
     "  prl profile --env py:my_env.py:MyEnv --preset fast\n";
 
+// The environment keeps its name, by which prl advise loads it into other trainers.
+Json shareable_configuration(const RunConfiguration& c) {
+  const Json given = configuration_json(c);
+  Json shareable = redacted_configuration(given);
+  shareable["environment"] = given["environment"];
+  return shareable;
+}
+
 void write_profile(const std::string& text, const std::filesystem::path& file) {
   if (file.empty()) {
     fmt::print("{}", text);
@@ -129,8 +137,10 @@ int run_profile(std::vector<std::string> arguments) {
   RunConfiguration c = configure(request.settings);
   if (!takes_steps) {
     if (c.network.device == Device::kCuda) take_gpu(c);  // the first inference would find that it is missing
-    const Json checked = {
-        {"schema_version", 1}, {"kind", "profile"}, {"rounds", c.rounds}, {"configuration", configuration_json(c)}};
+    const Json checked = {{"schema_version", 1},
+                          {"kind", "profile"},
+                          {"rounds", c.rounds},
+                          {"configuration", shareable_configuration(c)}};
     write_profile(text_of(checked), c.outputs.record);
     return 0;
   }
@@ -175,28 +185,28 @@ int run_profile(std::vector<std::string> arguments) {
   const CoreSeconds after = core_seconds();
   const Json of_steps = distribution(steps.empty() ? last_steps : steps);
   for (double& reset : last_steps) reset = std::max(0.0, reset - of_steps.at("median").get<double>());
-  const std::string text = text_of({{"schema_version", 1},
-                                    {"kind", "profile"},
-                                    {"step_seconds", of_steps},
-                                    {"reset_seconds", distribution(last_steps)},
-                                    {"inference_seconds", distribution(inferences)},
-                                    {"cpu_share", cpu_share(before, after, seconds)},
-                                    {"weight_bytes", layout.acting_count * sizeof(float)},
-                                    {"gradient_bytes", layout.parameter_count * sizeof(float)},
-                                    {"rollout_bytes", segment_layout(c).block_bytes() * area(c.environments, 1)},
-                                    {"rounds", c.rounds},
-                                    {"networks", gradient_parts_of(c.rule, c.network)},
-                                    {"simulator", environment.info().software},
-                                    {"can_stagger_resets", why_not_staggered(c).empty()},
-                                    {"configuration", configuration_json(c)},
-                                    {"warnings", c.warnings},
-                                    {"replay_check", replayed.verdict},
-                                    {"replay_warning", replayed.failure},
-                                    {"rendering_warning", replayed.rendering},
-                                    {"replay_gave_up", replayed.gave_up},
-                                    {"replay_seconds", replayed.seconds},
-                                    {"machine", machine_json(describe_machine())}});
-  write_profile(text, c.outputs.record);
+  const Json profile({{"schema_version", 1},
+                      {"kind", "profile"},
+                      {"step_seconds", of_steps},
+                      {"reset_seconds", distribution(last_steps)},
+                      {"inference_seconds", distribution(inferences)},
+                      {"cpu_share", cpu_share(before, after, seconds)},
+                      {"weight_bytes", layout.acting_count * sizeof(float)},
+                      {"gradient_bytes", layout.parameter_count * sizeof(float)},
+                      {"rollout_bytes", segment_layout(c).block_bytes() * area(c.environments, 1)},
+                      {"rounds", c.rounds},
+                      {"networks", gradient_parts_of(c.rule, c.network)},
+                      {"simulator", environment.info().software},
+                      {"can_stagger_resets", why_not_staggered(c).empty()},
+                      {"configuration", shareable_configuration(c)},
+                      {"warnings", c.warnings},
+                      {"replay_check", replayed.verdict},
+                      {"replay_warning", replayed.failure},
+                      {"rendering_warning", replayed.rendering},
+                      {"replay_gave_up", replayed.gave_up},
+                      {"replay_seconds", replayed.seconds},
+                      {"machine", machine_json(describe_machine())}});
+  write_profile(text_of(redacted_messages(profile, arguments)), c.outputs.record);
   return 0;
 }
 

@@ -59,6 +59,13 @@ def test_saved_files_hold_nothing_private_and_resuming_asks_for_it(tmp_path):
     assert leaks_in(tmp_path) == []
 
 
+@pytest.mark.parametrize("option", ["", "--no-steps"])
+def test_a_profile_holds_no_private_argument(tmp_path, option):
+    outcome = run(f"profile {ENV} {given(*PRIVATE, *HARMLESS)} {option}".split(), tmp_path)
+    assert outcome.status == 0 and HARMLESS[0] in outcome.output
+    assert [text for text in ("hush", "20481024", "far.example") if text in outcome.output] == []
+
+
 def test_an_error_in_a_record_quotes_no_secret(tmp_path):
     (tmp_path / "fail").touch()
     assert run(training_words(ENV, given(*PRIVATE)), tmp_path).status == 1
