@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <map>
+#include <mutex>
 #include <stdexcept>
 #include <string>
 
@@ -24,16 +25,18 @@
 namespace prl {
 namespace {
 
-// The presets' texts point into these tables, which therefore live as long as the program.
+// The presets' texts point into these tables, which therefore live as long as the program. A file is parsed when it is
+// first needed, since parsing them all takes a tenth of a start-up.
 const toml::array& presets_in_file(std::string_view stem) {
-  static const auto files = [] {
-    std::map<std::string_view, toml::table> parsed;
-    for (const auto& [name, text] : kPresetTexts) parsed.emplace(name, toml::parse(std::string_view(text)));
-    return parsed;
-  }();
-  const auto file = files.find(stem);
-  if (file == files.end()) throw std::logic_error("algorithms/presets/ lacks " + std::string(stem) + ".toml");
-  return *file->second["preset"].as_array();
+  static std::mutex mutex;
+  static std::map<std::string_view, toml::table> parsed;
+  const std::scoped_lock lock(mutex);
+  for (const auto& [name, text] : kPresetTexts) {
+    if (name != stem) continue;
+    if (!parsed.contains(name)) parsed.emplace(name, toml::parse(std::string_view(text)));
+    return *parsed.at(name)["preset"].as_array();
+  }
+  throw std::logic_error("algorithms/presets/ lacks " + std::string(stem) + ".toml");
 }
 
 const toml::array& preset_tables(std::string_view rule) {
