@@ -1,5 +1,5 @@
 # An image that runs the quick profile, and writes results/quick/ below the working folder (docs/setting-up.md).
-ARG BASE=docker.io/library/debian:12
+ARG BASE=docker.io/library/python:3.14-slim-bookworm
 FROM ${BASE}
 
 # The history is only needed to name the commit in the records, so it stays out of the image.

@@ -3,7 +3,7 @@ name: prl
 channels:
   - conda-forge
 dependencies:
-  - python=3.12
+  - python=3.14
   - pip
   - cxx-compiler
   - cmake

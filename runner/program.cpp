@@ -73,7 +73,7 @@ void hand_over_to_python(const std::vector<std::string>& arguments) {
       installed_file("python/prl").parent_path().string()};
   words.insert(words.end(), arguments.begin(), arguments.end());
   replace_process(words);
-  throw std::runtime_error(fmt::format("prl {} needs Python 3.11, and {} cannot be started ({}): set PRL_PYTHON",
+  throw std::runtime_error(fmt::format("prl {} needs Python 3.14, and {} cannot be started ({}): set PRL_PYTHON",
                                        arguments.front(), words.front(), std::strerror(errno)));
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds a wheel that installs without a compiler, into dist/. It runs where the C library is at least this machine's.
 #
-# usage: [PYTHON=python3.12] tools/build_wheel.sh
+# usage: [PYTHON=python3.14] tools/build_wheel.sh
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 

@@ -24,11 +24,11 @@ from pathlib import Path
 # The CUDA builds of the pinned torch in order of preference, each with its lowest compute capability of a generation.
 # The source is PYTORCH_RELEASES_CODE_CC in torch/cuda/__init__.py.
 _CAPABILITIES: dict[str, dict[str, tuple[int, ...]]] = {
-    "x86_64": {"13.0": (75, 80, 90, 100, 120), "12.6": (50, 60, 70, 80, 90), "12.9": (75, 80, 90, 100, 120)},
-    "aarch64": {"13.0": (80, 90, 100, 110, 120), "12.6": (80, 90), "12.9": (80, 90, 100, 120)},
+    "x86_64": {"13.2": (75, 80, 90, 100, 120), "12.6": (50, 60, 70, 80, 90)},
+    "aarch64": {"13.2": (80, 90, 100, 110, 120), "12.6": (80, 90)},
 }
 _JETSONS_WITHOUT_CODE = (53, 62, 72, 87, 101)
-_CUDA_OF_PYPI = "13.0"
+_CUDA_OF_PYPI = "13.2"
 _INDEX = "https://download.pytorch.org/whl/"
 _NEEDED_GIGABYTES = 10  # for the download, its unpacked files and prl's build
 _CAPABILITY_MAJOR = 75

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs a requirements file into a virtual environment of its own, which is made where it is not there yet.
 #
-# usage: [PYTHON=python3.12] tools/python_environment.sh DIRECTORY REQUIREMENTS LOG DESCRIPTION
+# usage: [PYTHON=python3.14] tools/python_environment.sh DIRECTORY REQUIREMENTS LOG DESCRIPTION
 #
 # pip's own settings (index, find-links, proxy, certificates: PIP_* and pip.conf) decide where packages come from.
 # A package whose line ends in "# optional" may be missing, as where it has no wheel for this Python.

@@ -22,7 +22,7 @@ g++                 command c++
 cmake               command cmake
 ninja-build         command ninja
 pkg-config          command pkg-config
-python3-venv        venv    3.11
+python3-venv        venv    3.14
 openmpi-bin         command mpirun
 libopenmpi-dev      command mpicc
 libtbb-dev          header  tbb/global_control.h
@@ -50,15 +50,10 @@ header_found() { # ALTERNATIVES
   return 1
 }
 
-# Box2D has no wheel for later Pythons, and its substitute in requirements.txt compiles an extension.
-readonly kNewestPythonOfBox2d=3.13
-
+# Box2D has no wheel for these Pythons, so requirements.txt compiles it.
 box2d_lacks_header() {
-  local python=.venv/bin/python version
+  local python=.venv/bin/python
   [[ -x $python ]] || python=$(find_python) || python=${PYTHON:-python3}
-  version=$(version_from "$python" --version)
-  # A Python that apt has yet to install may be a later one.
-  [[ -z $version ]] || is_before "$kNewestPythonOfBox2d" "$version" || return 1
   [[ ! -e $("$python" -c 'import sysconfig; print(sysconfig.get_path("include"))' 2>/dev/null)/Python.h ]]
 }
 

@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # The versions of Python, CMake and GCC that the build needs. The scripts that install packages source this file.
 
-readonly kOldestPython=3.11
-readonly kNewestPython=3.14 # Later ones have no wheels of the pinned packages.
+readonly kOldestPython=3.14
+readonly kNewestPython=3.15 # Later ones have no wheels of the pinned packages.
 readonly kOldestCMake=3.25
 readonly kOldestGcc=11.0
-readonly kPythons='python3 /usr/bin/python3 python3.13 python3.12 python3.11 python3.14'
+readonly kPythons='python3.14 python3 /usr/bin/python3 python3.15' # ale-py and Ray have no wheels for 3.15.
 readonly kCondaCommand='conda env create -f environment.yml && conda activate prl'
 
 refuse() { # REASON...
@@ -44,7 +44,7 @@ find_python() { # prints the first one that fits and can make a virtual environm
 }
 
 python_wanted() {
-  echo "prl needs Python $kOldestPython to $kNewestPython with the venv module: name one with PYTHON=..."
+  echo "prl needs Python $kOldestPython or $kNewestPython with the venv module: name one with PYTHON=..."
 }
 
 # Refuses with all wrong versions at once. A tool that is missing counts with the version that apt would install.

@@ -52,6 +52,10 @@ jobs:
         with:
           fetch-depth: 0
 
+      - uses: actions/setup-python@v7
+        with:
+          python-version-file: .python-version
+
       - name: Allow the network namespaces that keep Ray on loopback
         run: |
           sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0

@@ -39,6 +39,10 @@ jobs:
         with:
           fetch-depth: 0
 
+      - uses: actions/setup-python@v7
+        with:
+          python-version-file: .python-version
+
       # Runners have different CPUs, and code for another one is of no use.
       - id: cpu
         name: Name the CPU
@@ -126,6 +130,10 @@ jobs:
     steps:
       - uses: actions/checkout@v7
 
+      - uses: actions/setup-python@v7
+        with:
+          python-version-file: .python-version
+
       - name: Reproduce the quick profile
         run: make reproduce PROFILE=quick
 
@@ -160,6 +168,10 @@ jobs:
         with:
           ref: ${{ github.event.pull_request.head.sha }}
           fetch-depth: 0
+
+      - uses: actions/setup-python@v7
+        with:
+          python-version-file: .python-version
 
       # Runners have different CPUs, and code for another one is of no use.
       - id: cpu

@@ -22,6 +22,9 @@ jobs:
         preset: [asan-ubsan, tsan]
     steps:
       - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
+        with:
+          python-version-file: .python-version
       - name: Randomise addresses no more than the sanitizers can map
         run: sudo sysctl vm.mmap_rnd_bits=28
       - run: tools/sanitize.sh ${{ matrix.preset }}

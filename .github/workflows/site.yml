@@ -26,6 +26,9 @@ jobs:
           GH_TOKEN: ${{ github.token }}
         run: echo "has_pages=$(gh api "repos/$GITHUB_REPOSITORY" --jq .has_pages)" >>"$GITHUB_OUTPUT"
       - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
+        with:
+          python-version-file: .python-version
       - run: make docs REPORTS=1
       - uses: actions/upload-pages-artifact@v5
         with:

@@ -28,7 +28,7 @@ jobs:
     timeout-minutes: 90
     # The script unpacks Debian 12's Slurm, and makes namespaces and mounts.
     container:
-      image: debian:12
+      image: python:3.14-slim-bookworm
       options: --privileged
     steps:
       - run: apt-get update && apt-get install -y ca-certificates git iproute2 make

@@ -17,7 +17,7 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     # The oldest system that the suite supports, since a wheel needs the C library that it was built with.
-    container: debian:12
+    container: python:3.14-slim-bookworm
     timeout-minutes: 60
     steps:
       - run: apt-get update && apt-get install -y git ca-certificates
@@ -43,14 +43,14 @@ jobs:
   try:
     needs: build
     runs-on: ubuntu-24.04
-    container: debian:12
+    container: python:3.14-slim-bookworm
     timeout-minutes: 15
     steps:
       - uses: actions/download-artifact@v8
         with:
           name: wheel
       - run: |
-          apt-get update && apt-get install -y --no-install-recommends python3-venv openmpi-bin
+          apt-get update && apt-get install -y --no-install-recommends openmpi-bin
           python3 -m venv rl && rl/bin/pip install ./*.whl
           rl/bin/prl advise --env CartPole-v1
           rl/bin/prl train --env gym:CartPole-v1 --preset fast --collect mpi --workers 2

@@ -118,7 +118,7 @@ def _same_program(program: Path, base: _Build, head: _Build) -> bool:
         if _HOST_PACKAGE.encode() not in program.read_bytes():
             return True
         return host_python(base.side.source) == host_python(head.side.source)
-    except (OSError, KeyError, SyntaxError, subprocess.CalledProcessError):
+    except OSError, KeyError, SyntaxError, subprocess.CalledProcessError:
         return False
 
 

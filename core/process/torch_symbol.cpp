@@ -20,7 +20,7 @@ void* torch_symbol(const char* name) {
   }
   void* symbol = library != nullptr ? dlsym(library, name) : nullptr;
   if (symbol == nullptr) {
-    throw std::runtime_error("LibTorch can't be loaded: " + std::string(dlerror()) + "; pip install torch==2.13.0");
+    throw std::runtime_error("LibTorch can't be loaded: " + std::string(dlerror()) + "; pip install torch==2.16.0");
   }
   return symbol;
 }

@@ -1,7 +1,7 @@
 """Starts Ray so that it contacts nothing beyond this machine. Nothing else in the project calls `ray.init`.
 
 A head node asks three cloud metadata addresses at start-up, also with usage statistics and the dashboard off, unless
-~/ray_bootstrap_config.yaml exists (Ray 2.60: usage_stats_head.py, and get_cluster_config_to_report in usage_lib.py).
+~/ray_bootstrap_config.yaml exists (Ray 2.61: usage_stats_head.py, and get_cluster_config_to_report in usage_lib.py).
 So Ray gets a home folder with that file, and binds to loopback. Where the system allows it, the program also runs in a
 network namespace that has only loopback. Without one, Ray still asks Google's metadata address on a machine with TPUs.
 """

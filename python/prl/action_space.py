@@ -13,7 +13,7 @@ def _nested(space: dict[str, Any], indices: Any) -> Any:
         shape = indices.shape[:-1] + tuple(space["shape"])
         return (indices + space.get("start", 0)).reshape(shape).astype(space["dtype"])[()]
     cuts = np.cumsum([np.prod(part["shape"], dtype=int) for part in space["parts"]])[:-1]
-    members = map(_nested, space["parts"], np.split(indices, cuts, -1))
+    members = map(_nested, space["parts"], np.split(indices, cuts, -1), strict=True)
     return dict(zip(space["keys"], members, strict=True)) if "keys" in space else tuple(members)
 
 

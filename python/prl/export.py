@@ -59,7 +59,7 @@ def _export_module(file: PolicyFile, output: Path, metadata: dict[str, str]) -> 
     """Writes the module's state dict and no other tensor, so that it loads strictly."""
     try:
         tensors = state_dict_of(file)
-    except (KeyError, TypeError, AttributeError):
+    except KeyError, TypeError, AttributeError:
         raise Error("the policy describes no state dict: give a file that --save-policy wrote") from None
     beside_module = {name: json.dumps(values.tolist()) for name, values in file.tensors.items()}
     write_output(output, _safetensors(tensors, metadata | beside_module))
@@ -110,7 +110,7 @@ def main(words: list[str]) -> int:
             notes = TableRows(file.header).export_notes(str(output))
         else:
             notes = notes_of(Network(file.header, file.tensors), str(output))
-    except (ValueError, LookupError, TypeError, AttributeError):
+    except ValueError, LookupError, TypeError, AttributeError:
         raise Error(f"{options.policy} is damaged: give a file that --save-policy wrote") from None
     if options.network or options.network_arg:
         _check_module(file, options.network, options.network_arg)

@@ -62,7 +62,7 @@ def _label(value: Any) -> str:
 
     try:
         text = json.dumps(value, default=plain_or_gap)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         text, arrays = json.dumps(str(value)), []
     text = re.sub(r" at 0x[0-9a-f]+", "", text)
     if len(text) <= LONGEST_ARGUMENT and not arrays:

@@ -23,7 +23,7 @@ class ForeignFileError(Error, ValueError):
 def _is_own_json(path: Path, kinds: tuple[str, ...]) -> bool:
     try:
         document = load_json(path)
-    except (ValueError, LimitError):
+    except ValueError, LimitError:
         return False
     match document:
         case {"kind": kind, "schema_version": int()} if kind in kinds:

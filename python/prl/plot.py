@@ -79,7 +79,7 @@ def _draw_curves(axes: Axes, records: Mapping[Path, Record], axis: str, each_see
             at, returns, kind = learning_curve(record, axis)
             at = list(map(float, at))
             returns = list(map(float, returns))
-        except (AttributeError, KeyError, TypeError, ValueError):
+        except AttributeError, KeyError, TypeError, ValueError:
             raise Error(f"{path} has no returns over {axis}: give records of prl train") from None
         if not at and kind == _ERROR:
             raise Error(f"{path} has no evaluation: train longer, or give a smaller --look-every")
@@ -123,7 +123,7 @@ def _timeline(path: Path, trace: Record) -> Timeline:
                 names[track] = event["args"]["name"]
             else:
                 timeline[names[track]][event["name"]].append((event["ts"] / 1e3, event["dur"] / 1e3))
-    except (KeyError, TypeError):
+    except KeyError, TypeError:
         raise Error(f"{path} is not a trace that prl train --trace wrote") from None
     return timeline
 

@@ -238,5 +238,5 @@ def load_policy(
         if "table_states" in file.header:
             return TablePolicy(file.header, file.tensors, env)
         return Policy(file.header, file.tensors, env)
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         raise Error(f"{path} describes no action space: give a file that --save-policy wrote") from None

@@ -203,7 +203,7 @@ def read_policy_file(path: str | os.PathLike[str]) -> PolicyFile:
         raise Error(f"{path} cannot be read: {error.strerror}") from None
     except MemoryError:
         raise Error(f"{path} is larger than this machine's memory: give a smaller policy") from None
-    except (ValueError, KeyError, TypeError, AttributeError, IndexError, ArithmeticError):
+    except ValueError, KeyError, TypeError, AttributeError, IndexError, ArithmeticError:
         raise Error(f"{path} is no policy file: give a file that --save-policy wrote") from None
 
 

@@ -131,7 +131,7 @@ def rewritten_study(source: str, rule: Rule, with_comments: bool = True) -> str:
             return found[0]
         try:
             value = parse_toml(f"value = {found['value']}", "a study")["value"]
-        except (ValueError, LimitError):  # Loading the study says where.
+        except ValueError, LimitError:  # Loading the study says where.
             return found[0]
         value = str(value) if isinstance(value, int) else value
         changed = rewritten(value, rule, found["key"].strip('"'))

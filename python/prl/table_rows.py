@@ -45,7 +45,7 @@ class TableRows:
                 entries.append(entry.reshape(*batch, -1).astype(np.int64))
             digits = np.concatenate(entries, axis=-1) - self._starts
             return np.ravel_multi_index(tuple(np.moveaxis(digits, -1, 0)), self._counts)
-        except (LookupError, TypeError, ValueError):
+        except LookupError, TypeError, ValueError:
             raise Error(f"{observation!r:.200} is not in the observation space that the table was trained on") from None
 
     def export_notes(self, path: str) -> str:

@@ -62,7 +62,7 @@ def _parsed(key: Any, value: Any) -> Any:
         return value
     try:
         return _literal(ast.parse(value.strip(), mode="eval").body)
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
+    except SyntaxError, ValueError, RecursionError, MemoryError:
         raise Error(f"{key} is no Python dictionary: {value[:60]!r}") from None
 
 

@@ -1,10 +1,8 @@
 """The environment host's conversions, against Gymnasium's own `flatten` and `contains`."""
 
-import ast
 import itertools
 import random
 from decimal import Decimal
-from pathlib import Path
 
 import gymnasium
 import numpy as np
@@ -12,7 +10,6 @@ import pytest
 from gymnasium import spaces
 from hosted import Drawing, play
 
-from prl import env_host
 from prl.env_host.actions import head_of, reader_of
 from prl.env_host.batch import Batch
 from prl.env_host.errors import ContractError
@@ -174,12 +171,3 @@ def test_a_pettingzoo_environment_is_asked_for_its_agents():
 
     with pytest.raises(ContractError, match="without possible_agents"):
         Factory("gym:CartPole-v1", []).single(Anonymous())
-
-
-def test_the_host_avoids_what_python_3_9_lacks():
-    """Beside syntax, the two later additions that linters suggest: zip(strict=) and unions in isinstance()."""
-    for path in Path(env_host.__file__).parent.rglob("*.py"):
-        for node in ast.walk(ast.parse(path.read_text(), feature_version=(3, 9))):
-            called = ast.unparse(node.func) if isinstance(node, ast.Call) else ""
-            assert called != "zip" or not node.keywords, path
-            assert called != "isinstance" or not isinstance(node.args[1], ast.BinOp), path

@@ -3,7 +3,6 @@
 import tempfile
 from types import SimpleNamespace
 
-import ale_py
 import gymnasium
 import numpy as np
 import pytest
@@ -15,7 +14,7 @@ from prl.env_host.errors import ContractError
 from prl.env_host.images import image_in, stack_of
 from prl.env_host.shared_batch import IDLE, LAST_STEP, RESET, STEP, TRUNCATED
 
-gymnasium.register_envs(ale_py)
+gymnasium.register_envs(pytest.importorskip("ale_py"))
 
 
 def image_of(environment):

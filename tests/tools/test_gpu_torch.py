@@ -18,8 +18,8 @@ runpy.run_path(sys.argv.pop(1), run_name='__main__')" "$@" ;;
     wanted=$(echo "$@"; [ "$6" != --requirement ] || cat "$7")
     echo $wanted >>pip.log
     [ -z "$OFFLINE" ] || {{ echo "ERROR: no network"; exit 1; }}
-    case $wanted in *+cu126*) cuda="'12.6'" ;; *+cpu*) cuda=None ;; *) cuda="'13.0'" ;; esac
-    site=.venv/lib/python3.12/site-packages
+    case $wanted in *+cu126*) cuda="'12.6'" ;; *+cpu*) cuda=None ;; *) cuda="'13.2'" ;; esac
+    site=.venv/lib/python3.14/site-packages
     mkdir -p $site/torch $site/torch-2.dist-info
     touch $site/torch-2.dist-info/INSTALLER
     echo "cuda: Optional[str] = $cuda" >$site/torch/version.py ;;

@@ -11,7 +11,7 @@ CONDA = "conda env create -f environment.yml"
 FITTING = {
     "cmake": "echo cmake version 4.0.1",
     "c++": "echo 12.2.0",
-    "python3": "echo Python 3.12.1",
+    "python3": "echo Python 3.14.1",
     "id": "echo 0",
     "apt-get": 'echo "$@" >>apt.log',
 }
@@ -36,11 +36,11 @@ def test_fitting_versions_get_the_missing_packages(tmp_path):
 @pytest.mark.parametrize(
     ("tools", "named"),
     [
-        ({"cmake": "echo cmake version 3.22.1", "python3": "echo Python 3.10.12"}, ["3.22", "3.10"]),
+        ({"cmake": "echo cmake version 3.22.1", "python3": "echo Python 3.13.2"}, ["3.22", "3.13"]),
         ({"cmake": "", "apt-cache": "echo '  Candidate: 3.22.1-1ubuntu1'"}, ["3.22"]),
         ({"c++": "", "apt-cache": "echo '  Candidate: 4:9.3.0-1'"}, ["9.3"]),
         ({"c++": "echo 8.5.0", "python3": "echo Python 3.9.2"}, ["8.5", "3.9"]),
-        ({"python3": "echo Python 3.15.0"}, ["3.15"]),
+        ({"python3": "echo Python 3.16.0"}, ["3.16"]),
         ({"id": "echo 1000"}, ["ninja-build"]),
         ({"apt-get": ""}, ["ninja"]),
     ],
@@ -59,23 +59,23 @@ def test_a_named_tool_that_is_missing_or_old_is_refused(tmp_path, given):
     assert not (tmp_path / "apt.log").exists()
 
 
-def test_a_python_that_is_too_new_is_passed_over(tmp_path):
-    script(tmp_path / "python3", "echo Python 3.15.0")
-    script(tmp_path / "python3.13", '[ "$1" = -c ] || echo Python 3.13.0')
+@pytest.mark.parametrize("default", ["3.13", "3.15", "3.16"])
+def test_the_python_with_wheels_of_all_packages_is_preferred(tmp_path, default):
+    wanted = (ROOT / ".python-version").read_text().strip()
+    script(tmp_path / "python3", f'[ "$1" = -c ] || echo Python {default}.0')
+    script(tmp_path / f"python{wanted}", f'[ "$1" = -c ] || echo Python {wanted}.0')
     command = [shutil.which("bash"), "-c", "source tools/versions.sh && find_python"]
     found = subprocess.check_output(command, cwd=ROOT, env={"PATH": str(tmp_path)}, text=True)
-    assert found.strip() in ("/usr/bin/python3", "python3.13")
+    assert found.strip() == f"python{wanted}"
 
 
-@pytest.mark.parametrize(
-    ("version", "has_header", "is_installed"), [("3.14", False, True), ("3.14", True, False), ("3.13", False, False)]
-)
-def test_a_python_without_a_wheel_of_box2d_gets_its_headers(tmp_path, version, has_header, is_installed):
+@pytest.mark.parametrize("has_header", [False, True])
+def test_a_python_without_headers_gets_them_for_box2d(tmp_path, has_header):
     if has_header:
         (tmp_path / "Python.h").touch()
-    python = f'case "$*" in --version) echo Python {version}.0 ;; *sysconfig*) echo . ;; esac'
+    python = 'case "$*" in --version) echo Python 3.14.0 ;; *sysconfig*) echo . ;; esac'
     assert set_up(tmp_path, {"python3": python}).returncode == 0
-    assert ("python3-dev" in (tmp_path / "apt.log").read_text()) == is_installed
+    assert ("python3-dev" in (tmp_path / "apt.log").read_text()) != has_header
 
 
 @pytest.mark.parametrize("user", [0, 1000])

@@ -33,7 +33,7 @@ def reproducibility(race: Race) -> Record:
             options = f"{race.options} {SERIAL.mode.options} --shards {shards}"
             # A digest needs no quiet machine.
             serial = [Problem.launch(race.problem, options, race.budget.left())["parameters_digest"]]
-        except (Error, OutOfTime):
+        except Error, OutOfTime:
             serial = []
     return {
         "deterministic": deterministic,

@@ -82,6 +82,6 @@ def seems_harmless(problem: Problem, workload: Workload, budget: Budget) -> bool
     try:
         apart = short.launch(options, budget.left())
         together = short.launch(f"{options} {_OPTION} 2", budget.left())
-    except (Error, OutOfTime):
+    except Error, OutOfTime:
         return False
     return bool(apart["parameters_digest"] == together["parameters_digest"])

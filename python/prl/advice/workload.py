@@ -149,7 +149,7 @@ def _from_a_short_round(problem: Problem, budget: Budget, profile: Record, secon
     try:
         options = f"{_STEADY} --rounds 1 --envs {environments} --steps-per-round {steps}"
         record = problem.without_length().launch(options, budget.left())
-    except (Error, OutOfTime):
+    except Error, OutOfTime:
         return whole
     phases, scale = record["seconds"], whole.steps / steps
     return replace(

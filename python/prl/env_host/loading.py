@@ -23,6 +23,7 @@ from prl.env_host.errors import WRAP, ContractError
 from prl.env_host.vec_env import VecEnvAdapter, is_vec_env
 from prl.env_host.world import TURN_BASED, World
 from prl.env_host.wrappers import ENV_WRAPPER, FRAME_STACK, wrapped
+from prl.signatures import signature_of
 
 INDEX = "worker_index"
 # Other libraries' names for that number. Such a parameter gets it only if it has no default.
@@ -143,7 +144,7 @@ class Factory:
         self._construct = functools.partial(make_registered, source) if kind == "gym" else find_callable(source)
         self._arguments, self._rescale, self._order = arguments, rescale, order
         try:
-            self._parameters = dict(inspect.signature(self._construct).parameters)
+            self._parameters = dict(signature_of(self._construct).parameters)
         except (TypeError, ValueError):
             self._parameters = {}
         # functools.partial turns a value that the user has bound into a default.

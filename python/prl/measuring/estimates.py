@@ -30,7 +30,6 @@ from __future__ import annotations
 import math
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import astuple, dataclass
-from typing import TypeVar
 
 import numpy as np
 from numpy.typing import NDArray
@@ -48,7 +47,6 @@ _FEWEST_FOR_CORRELATION = 8
 _DEVIATION_OF_TIMINGS = 0.15
 DEVIATION_OF_TURNS = 0.08  # launches that take short turns share most of the machine's noise
 DEVIATION_OF_SEEDS = 0.5
-Key = TypeVar("Key", bound=Hashable)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -152,7 +150,9 @@ def half_width(estimate: Estimate) -> float:
     return math.sqrt(estimate.high / estimate.low) - 1 if estimate.low > 0 else math.nan
 
 
-def log_speeds_without_drift(speeds: Mapping[Key, Mapping[int, float]]) -> tuple[float, dict[Key, float]]:
+def log_speeds_without_drift[Key: Hashable](
+    speeds: Mapping[Key, Mapping[int, float]],
+) -> tuple[float, dict[Key, float]]:
     """A common level, and how far each subject lies above it in the median pass. `speeds` are by pass.
 
     The level of a pass is the mean of the subjects that were in most passes, so a drift of the machine cancels.
@@ -168,7 +168,7 @@ def log_speeds_without_drift(speeds: Mapping[Key, Mapping[int, float]]) -> tuple
     return common, offsets
 
 
-def choose(speeds: Mapping[Key, Sequence[float]], passes: int | None = None) -> tuple[Key, int]:
+def choose[Key: Hashable](speeds: Mapping[Key, Sequence[float]], passes: int | None = None) -> tuple[Key, int]:
     """The fastest subject, and how many first passes chose it. Those flatter the winner, so they are not reported.
 
     Without `passes` they are those that all ran, if some went on, or else the first half. Too few passes cannot be
@@ -182,7 +182,7 @@ def choose(speeds: Mapping[Key, Sequence[float]], passes: int | None = None) -> 
     return list(speeds)[int(np.argmax(list(offsets.values())))], passes * (len(speeds) > 1)
 
 
-def fastest_over_fastest(
+def fastest_over_fastest[Key: Hashable](
     ours: Mapping[Key, Sequence[float]], theirs: Mapping[Key, Sequence[float]], passes: int | None = None
 ) -> tuple[Key, Key, Estimate]:
     """The fastest of each side, and their speedup in the pairs that did not choose them.

@@ -15,7 +15,6 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
-from typing import Generic, TypeVar
 
 from prl.machine_load import LoadWatch, Usage
 
@@ -36,7 +35,6 @@ _MOST_NAMES = 3
 _HOST = "the virtual machine's host"
 _UNSEEN = "processes that prl cannot see"
 
-Result = TypeVar("Result")
 SecondsLeft = Callable[[], float]
 
 
@@ -56,7 +54,7 @@ def withheld_text(programs: Iterable[str]) -> str:
 
 
 @dataclass(frozen=True)
-class Timing(Generic[Result]):
+class Timing[Result]:
     """A result, and what other programs did while it was timed."""
 
     result: Result
@@ -75,7 +73,7 @@ def _seconds_lost_to_programs(usage: Usage, cores: int) -> float:
     return seconds if lost_cores > _MOST_LOST_CORES and seconds > _LEAST_LOST_SECONDS else 0.0
 
 
-def _judged(result: Result, usage: Usage, cores: int) -> Timing[Result]:
+def _judged[Result](result: Result, usage: Usage, cores: int) -> Timing[Result]:
     if seconds := _seconds_lost_to_programs(usage, usage.needed_cores(cores)):
         return Timing(result, usage, seconds, usage.programs[:_MOST_NAMES] or (_UNSEEN,))
     stolen_seconds = usage.steal * usage.seconds
@@ -153,7 +151,7 @@ class LoadGuard:
         self._spend(cores, seconds)
         return True
 
-    def once(
+    def once[Result](
         self,
         take: Callable[[], Result],
         cores: int,
@@ -171,7 +169,7 @@ class LoadGuard:
             self._earn(self._latest)
         return timing
 
-    def until_quiet(
+    def until_quiet[Result](
         self,
         take: Callable[[], Result],
         cores: int,

@@ -8,18 +8,17 @@ stage, which is the question `Speedup` of series.py.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable, Sequence
-from typing import Generic
+from collections.abc import Callable, Hashable, Iterable, Sequence
 
 from prl.measuring.clock import OutOfTime
 from prl.measuring.estimates import FEWEST, log_speeds_without_drift
-from prl.measuring.series import Key, Series, Speedup
+from prl.measuring.series import Series, Speedup
 from prl.modes import times_as_fast
 from prl.records import Record
 from prl.statistics import Estimate
 
 # A RunPass calls `take_pass` for these entrants if there is time. Returning False ends the stage.
-RunPass = Callable[[list[Key]], bool]
+type RunPass[Key] = Callable[[list[Key]], bool]
 
 
 def handicap_of_workers(workers: int) -> float:
@@ -27,7 +26,7 @@ def handicap_of_workers(workers: int) -> float:
     return float(workers**0.03)
 
 
-class Race(Generic[Key]):
+class Race[Key: Hashable]:
     def __init__(self) -> None:
         self.trials: dict[Key, dict[int, Record]] = {}  # by pass
         self.failures: dict[Key, str] = {}

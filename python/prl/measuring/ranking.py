@@ -12,14 +12,14 @@ import math
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from itertools import permutations
-from typing import Any, Generic
+from typing import Any
 
-from prl.measuring.estimates import FEWEST, Key
+from prl.measuring.estimates import FEWEST
 from prl.measuring.victory import is_victory, wins_every_pair
 from prl.statistics import Estimate
 
 # How many times as fast the first is as the second in their pairs, with an interval that holds for so many rivals.
-PairedRatio = Callable[[Key, Key, int], Estimate | None]
+type PairedRatio[Key] = Callable[[Key, Key, int], Estimate | None]
 Settings = Mapping[str, Any]
 TOO_FEW_PAIRS = f"it has fewer than {FEWEST} timings"
 
@@ -29,7 +29,7 @@ _PLACES = ("serial", "threads", "processes", "mpi")
 
 
 @dataclass(frozen=True)
-class Standings(Generic[Key]):
+class Standings[Key]:
     winner: Key | None  # it may be the baseline, and is None if no other mode could be ranked
     tied: tuple[Key, ...]  # the others that nobody beats, in the order in which they would be named
     excluded: dict[Key, str]  # why a mode was not ranked
@@ -70,7 +70,7 @@ def _complexity(settings: Settings) -> tuple[int, ...]:
     )
 
 
-def rank(
+def rank[Key](
     modes: Mapping[Key, Settings], baseline: Key, ratio: PairedRatio[Key], excluded: Mapping[Key, str] | None = None
 ) -> Standings[Key]:
     """`modes` has each rival's options or its record's configuration. `excluded` has the caller's own reasons."""

@@ -8,21 +8,18 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from prl.measuring import clock
 from prl.measuring.decisions import may_stop
 from prl.measuring.estimates import fastest_over_fastest
 
 _MOST_PASSES = 200
-Key = TypeVar("Key", bound=Hashable)
-Sample = TypeVar("Sample")
-_Any = TypeVar("_Any")
 # A Question gets each subject's samples and names those that need another. Once it names none, it is dropped.
-Question = Callable[[Mapping[Key, Sequence[Sample]]], Sequence[Key]]
+type Question[Key, Sample] = Callable[[Mapping[Key, Sequence[Sample]]], Sequence[Key]]
 
 
-def order_of_pass(rows: Sequence[_Any], index: int) -> list[_Any]:
+def order_of_pass[Row](rows: Sequence[Row], index: int) -> list[Row]:
     return list(rows) if index % 2 == 0 else list(reversed(rows))
 
 
@@ -32,7 +29,7 @@ def another_pass_fits(passes: int, seconds: float, limit_seconds: float) -> bool
 
 
 @dataclass
-class Series(Generic[Key, Sample]):
+class Series[Key: Hashable, Sample]:
     """Samples of subjects in passes. `take` gives one sample, or None for a failure, which drops the subject."""
 
     take: Callable[[Key, int], Sample | None]
@@ -99,7 +96,9 @@ def spread(*series: Series[Any, Any]) -> Iterator[Series[Any, Any]]:
             del running[offset]
 
 
-def in_turns(keys: Iterable[Key], passes: int, take: Callable[[Key, int], Sample]) -> dict[Key, list[Sample]]:
+def in_turns[Key: Hashable, Sample](
+    keys: Iterable[Key], passes: int, take: Callable[[Key, int], Sample]
+) -> dict[Key, list[Sample]]:
     """Takes a fixed number of passes and returns each subject's samples."""
     series = Series(take, dict.fromkeys(keys, passes))
     list(spread(series))
@@ -107,7 +106,7 @@ def in_turns(keys: Iterable[Key], passes: int, take: Callable[[Key, int], Sample
 
 
 @dataclass(frozen=True)
-class Speedup(Generic[Key, Sample]):
+class Speedup[Key: Hashable, Sample]:
     """The question how much faster the fastest of `ours` is than the fastest of `theirs`, or than a `threshold`."""
 
     ours: Sequence[Key]

@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from prl.launcher import BenchmarkError
 from prl.measuring import load_guard
@@ -29,7 +29,6 @@ _MEMORY_SHARE = 1 / 3
 # A run that has finished its rounds may write its record even if the time limit has passed.
 _ENDING_SECONDS = 10.0
 _MOST_LOST_SHARE = 0.03  # of a launch's timed seconds
-_Result = TypeVar("_Result")
 # A line of `--progress plain` (runner/cli/progress.cpp).
 _PROGRESS = re.compile(r"^round \S+ +(\d+) steps +\d+ steps/s(.*?) +\S+ left$", re.MULTILINE)
 
@@ -131,7 +130,7 @@ class TurnTaking:
             self._all_fit = len(alive) == len(launches)
             waiting = waiting[len(alive) :]
 
-    def _timed(self, launch: Launch, span: Callable[[], _Result]) -> _Result:
+    def _timed[Result](self, launch: Launch, span: Callable[[], Result]) -> Result:
         """Runs one span of the launch. Small rows wait as long as the largest, so that all meet the same states."""
         load_guard.GUARD.wait(self._most_cores, self._seconds_to_wait)
         timing = load_guard.GUARD.once(span, launch.cores, self._seconds_to_wait)

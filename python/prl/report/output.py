@@ -43,7 +43,7 @@ def _is_inside(name: str) -> bool:
 def _read_list(output: Path) -> _Listed:
     try:
         parts: _Listed = read_json(output / LIST_NAME, _KIND)["parts"]
-    except (RecordError, KeyError):
+    except RecordError, KeyError:
         return {}
     return {part: {name: files[name] for name in files if _is_inside(name)} for part, files in parts.items()}
 

@@ -90,7 +90,7 @@ class StudyResults:
         try:
             result = found(self, *arguments, **keywords) if found else None
             return list(result) if isinstance(result, Generator) else result
-        except (FunctionError, RecordError):
+        except FunctionError, RecordError:
             raise
         except (Exception, SystemExit) as error:
             cause = cause_of(error, function)

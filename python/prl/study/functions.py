@@ -16,6 +16,7 @@ from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from prl.signatures import signature_of
 from prl.suite import SUITE
 
 if TYPE_CHECKING:
@@ -111,7 +112,7 @@ def check_parameters(declaration: Declaration) -> None:
         records = ["subject", "baseline"] if takes_pair else ["subject"]
         arguments = {} if key == "bound" else dict(declaration.arguments)
         try:
-            signature = inspect.signature(planning_function(name))
+            signature = signature_of(planning_function(name))
             if key != "bound" and "in_a_row" in signature.parameters:
                 arguments.setdefault("in_a_row", 1)
             signature.bind(*records, **arguments)

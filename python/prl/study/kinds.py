@@ -7,9 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Literal, TypeVar
+from typing import Literal
 
-_Function = TypeVar("_Function", bound=Callable[..., float])
 # What decides the value in a deterministic run, besides the code and the options.
 Dependence = Literal["seed", "timing", "machine"]
 
@@ -44,10 +43,10 @@ COUNT = QuantityKind("count", "seed")
 DEVIATION = QuantityKind("", "seed", more_is_better=False)
 
 
-def measures(kind: QuantityKind) -> Callable[[_Function], _Function]:
+def measures[Function: Callable[..., float]](kind: QuantityKind) -> Callable[[Function], Function]:
     """Declares the kind of a quantity's function, as its attribute `kind`."""
 
-    def declare(function: _Function) -> _Function:
+    def declare(function: Function) -> Function:
         vars(function)["kind"] = kind
         return function
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 from itertools import pairwise
-from typing import TypeVar
 
 from prl.bench.parts import rows
 from prl.bench.parts.samples import Samples
@@ -15,7 +14,6 @@ from prl.report.numbers import Number, fixed, number, percent
 from prl.report.tables import Row, Table
 from prl.statistics import Estimate
 
-Key = TypeVar("Key")
 Curve = dict[float, Estimate]
 
 
@@ -51,7 +49,7 @@ class Comparison:
     table: Table
 
 
-def _measured(estimates: Mapping[Key, Estimate | None]) -> dict[Key, Estimate]:
+def _measured[Key](estimates: Mapping[Key, Estimate | None]) -> dict[Key, Estimate]:
     return {key: estimate for key, estimate in estimates.items() if estimate}
 
 

@@ -173,7 +173,7 @@ def _is_recorded(declaration: Declaration, needed: int, quantity: Function, side
         if declaration.estimator == "of_pairs":
             return not any(np.isnan(quantity(*pair)) for pair in pairs_of(*sides))
         return not any(np.isnan(quantity(run)) for run in runs)
-    except (KeyError, TypeError, ZeroDivisionError):
+    except KeyError, TypeError, ZeroDivisionError:
         return False
 
 

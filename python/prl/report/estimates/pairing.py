@@ -79,6 +79,6 @@ def ratio_in_pairs(
     took_turns = all(isinstance(run, Mapping) and "turns" in run for pair in pairs_of(above, below) for run in pair)
     if took_turns and all(0 < value < math.inf for value in (*numerators, *denominators)):
         # The turns of one launch are not independent, so each launch counts as one value.
-        ratios = list(map(truediv, numerators, denominators))
+        ratios = list(map(truediv, numerators, denominators, strict=True))
         return replace(with_pairs(geometric_mean(ratios, among), ratios, among), deviation=DEVIATION_OF_TURNS)
     return speedup(numerators, denominators, among, error)

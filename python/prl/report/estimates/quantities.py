@@ -7,6 +7,7 @@ import re
 from collections.abc import Mapping
 from functools import partial
 
+from prl.signatures import signature_of
 from prl.study.functions import functions_of, guarded, report_function
 from prl.study.kinds import SPEED, QuantityKind
 from prl.study.planning.comparison import Declaration
@@ -32,7 +33,7 @@ def quantity_of(declaration: Declaration) -> Function:
     """The quantity's function with the declared arguments. Raises ValueError."""
     function = _function(declaration.quantity, QUANTITIES)
     arguments = dict(declaration.arguments)
-    if inspect.isfunction(function) and "in_a_row" in inspect.signature(function).parameters:
+    if inspect.isfunction(function) and "in_a_row" in signature_of(function).parameters:
         arguments.setdefault("in_a_row", IN_A_ROW)
     return guarded(declaration, declaration.quantity, partial(function, **arguments))
 

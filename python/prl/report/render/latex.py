@@ -78,7 +78,7 @@ def table_latex(table: Table, label: str) -> str:
     rows = [[unbroken(one_line(cell)) for cell in row] for row in layout.rows]
     columns = [list(column) for column in zip(header, *rows, strict=True)]
     widths = _widths(columns, layout.flush_right)
-    types = map(_column_type, columns, widths, layout.flush_right)
+    types = map(_column_type, columns, widths, layout.flush_right, strict=True)
     tabular = rf"\begin{{tabular}}{{@{{}}{' '.join(types)}@{{}}}}"
     lines = [r"% The preamble needs \usepackage{array,booktabs,graphicx}."]
     caption = rf"\caption{{{escaped(one_line(table.title))}}}\label{{tab:{label}}}"

@@ -8,9 +8,8 @@ import signal
 import threading
 from collections.abc import Callable, Sequence
 from concurrent.futures import ProcessPoolExecutor
-from typing import Any, TypeVar
+from typing import Any
 
-_Result = TypeVar("_Result")
 # Each process comes to hold its own copy of the records.
 _MOST_PROCESSES = 4
 # The processes inherit the jobs, which would take longer to pickle than to do.
@@ -21,7 +20,7 @@ def _do(index: int) -> Any:
     return _jobs[index]()
 
 
-def results_of_jobs(jobs: Sequence[Callable[[], _Result]]) -> list[_Result]:
+def results_of_jobs[Result](jobs: Sequence[Callable[[], Result]]) -> list[Result]:
     """Returns the results in order. A program with threads cannot fork safely, so it does the jobs itself."""
     processes = min(len(os.sched_getaffinity(0)), _MOST_PROCESSES)
     if processes == 1 or threading.active_count() > 1:

@@ -168,7 +168,7 @@ def _has_local_address(name: str) -> bool:
     with socket.socket() as probe:
         try:
             probe.bind((name, 0))
-        except (OSError, TypeError):  # TypeError: a name that cannot be encoded
+        except OSError, TypeError:  # TypeError: a name that cannot be encoded
             return False
     return True
 

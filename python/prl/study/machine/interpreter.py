@@ -47,7 +47,7 @@ class Interpreter:
         try:
             answer = subprocess.run(command, capture_output=True, check=True, timeout=_TIMEOUT_SECONDS)
             return json.loads(answer.stdout.splitlines()[-1])
-        except (OSError, subprocess.CalledProcessError, ValueError, IndexError):
+        except OSError, subprocess.CalledProcessError, ValueError, IndexError:
             return None
         except subprocess.TimeoutExpired as error:
             raise ValueError(f"{self._program} did not answer within {_TIMEOUT_SECONDS} s") from error

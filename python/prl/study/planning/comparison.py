@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from functools import cache
 from typing import Any
 
+from prl.signatures import signature_of
 from prl.study.kinds import SUCCESS
 from prl.study.planning.placeholders import fill
 from prl.study.planning.schema import Comparison, validated
@@ -135,7 +136,7 @@ def _check_functions(declaration: Declaration) -> None:
     if declaration.fastest and not is_ranked:
         raise ValueError("'fastest' needs a speed, or seconds or steps together with inverse = true")
     function = QUANTITIES[declaration.quantity]
-    taken = set(list(inspect.signature(function).parameters)[1:]) if inspect.isfunction(function) else set()
+    taken = set(list(signature_of(function).parameters)[1:]) if inspect.isfunction(function) else set()
     taken.discard("baseline")  # This parameter takes the baseline's record, so the study file does not give it.
     check_names("", "argument", declaration.arguments, taken)
     for name, value in declaration.arguments.items():

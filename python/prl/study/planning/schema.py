@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from typing import Annotated, Any, Literal, Self, TypeVar
+from typing import Annotated, Any, Literal, Self
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field, ValidationError, WrapValidator, model_validator
 from pydantic_core import PydanticCustomError
@@ -406,9 +406,6 @@ class StudyFile(_Keys):
         return self
 
 
-_Model = TypeVar("_Model", bound=_Keys)
-
-
 def _place(start: str, table: Any, location: Sequence[str | int]) -> str:
     """Where an error is, as in groups.speed.replicates. An entry of a list is named by its id, or else its number."""
     place = start
@@ -421,7 +418,7 @@ def _place(start: str, table: Any, location: Sequence[str | int]) -> str:
     return place.removeprefix(".")
 
 
-def validated(model: type[_Model], table: Any, place: str = "") -> _Model:
+def validated[Model: _Keys](model: type[Model], table: Any, place: str = "") -> Model:
     """Raises ValueError for the first mistake, with its place and what to give instead."""
     try:
         return model.model_validate(table)

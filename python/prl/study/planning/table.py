@@ -16,6 +16,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from prl.signatures import signature_of
 from prl.study.kinds import SUCCESS
 from prl.study.planning import schema
 from prl.study.planning.comparison import Declaration, declarations_of, match
@@ -122,7 +123,7 @@ def _declaration(study: str, table: Values, column: Values, subjects: list[str],
         entry.setdefault("estimator", "share")
     arguments = dict(entry.get("arguments", {}))
     standard = QUANTITIES.get(column["quantity"])
-    if "target" in table and inspect.isfunction(standard) and "target" in inspect.signature(standard).parameters:
+    if "target" in table and inspect.isfunction(standard) and "target" in signature_of(standard).parameters:
         arguments.setdefault("target", table["target"])
     for key, value in arguments.items():
         is_reference = isinstance(value, str) and (key == "target" or value in parameters)

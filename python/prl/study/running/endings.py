@@ -21,7 +21,7 @@ def _speeds(stage: Stage, cell: str, records: Path) -> list[float]:
     for run in (run for run in stage.runs if run.cell.name == cell):
         try:
             speeds.append(float(read_measurement(records / run.record, run.record_kind)["steps_per_second"]))
-        except (RecordError, OSError):
+        except RecordError, OSError:
             break
     return speeds
 

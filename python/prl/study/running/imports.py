@@ -37,7 +37,7 @@ def _imported_names(source: bytes) -> frozenset[str]:
     """The dotted names that the source imports. The last part need not be a module; relative names keep their dots."""
     try:
         return frozenset(_imports_below(ast.parse(source)))
-    except (SyntaxError, ValueError, RecursionError, MemoryError):  # the run says what is wrong with the file
+    except SyntaxError, ValueError, RecursionError, MemoryError:  # the run says what is wrong with the file
         return frozenset()
 
 
