@@ -280,7 +280,7 @@ peer_settings :=
 	@rm -f build/$*.failed .venv-peers/$*.failed
 	@touch $@
 
-# CleanRL's scripts see older versions than the other peers, and their PyTorch.
+# CleanRL's scripts need an older Gymnasium than the other peers, and take their NumPy and PyTorch.
 .venv-peers/cleanrl_scripts.stamp: | .venv-peers/stable_baselines.stamp
 .venv-peers/cleanrl_scripts.stamp: private peer_environment := .venv-peers/cleanrl
 .venv-peers/cleanrl_scripts.stamp: private peer_settings := PYTHON=.venv-peers/bin/python PIP_NO_DEPS=1 PIP_IGNORE_REQUIRES_PYTHON=1
@@ -290,11 +290,12 @@ peer_settings :=
 .venv-peers/sample_factory_ppo.stamp: private peer_environment := .venv-peers/sample_factory
 .venv-peers/sample_factory_ppo.stamp: private peer_settings := PYTHON=.venv-peers/bin/python PIP_NO_DEPS=1
 
-# gymnax needs an older Gymnasium.
+# Rejax runs on a newer JAX than SBX accepts.
 .venv-peers/rejax_ppo.stamp: | .venv-peers/stable_baselines.stamp
 .venv-peers/rejax_ppo.stamp: private peer_environment := .venv-peers/rejax
 
-# bettermdptools needs NumPy 1. Making .venv-peers would clear an environment that is already inside it.
+# bettermdptools needs a newer Gymnasium than RLlib accepts.
+# Making .venv-peers would clear an environment that is already inside it.
 .venv-peers/better_mdp_tools.stamp: | .venv-peers/gymnasium_vector.stamp
 .venv-peers/better_mdp_tools.stamp: private peer_environment := .venv-peers/bettermdptools
 .venv-peers/better_mdp_tools.stamp: private peer_settings := PYTHON=.venv-peers/bin/python PIP_NO_DEPS=1

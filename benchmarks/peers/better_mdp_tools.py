@@ -25,19 +25,23 @@ class _EnoughStepsError(Exception):
 
 def train(arguments: argparse.Namespace) -> Document:
     """Times the algorithm that the work names, with a constant epsilon of 0.1 and a constant step size of 0.5."""
-    learner = RL(gymnasium.make(arguments.environment))
+    environment = gymnasium.make(arguments.environment)
+    step = environment.step
     rounds = CountedRounds()
     steps = 0
 
-    def count_step(_caller: Any) -> None:
+    def counted_step(action: Any) -> Any:
         nonlocal steps
         steps += 1
         if steps % STEPS_PER_ROUND == 0:
             rounds.end_round()
             if steps > arguments.rounds * STEPS_PER_ROUND:
                 raise _EnoughStepsError
+        return step(action)
 
-    learner.callbacks.on_env_step = count_step
+    # Counting in a callback would slow the library down: it builds a context object for every call of one.
+    environment.step = counted_step  # type: ignore[method-assign]
+    learner = RL(environment)
     learn = learner.sarsa if arguments.work == "sarsa" else learner.q_learning
     # The library draws a progress bar on standard error.
     with contextlib.suppress(_EnoughStepsError), contextlib.redirect_stderr(io.StringIO()):

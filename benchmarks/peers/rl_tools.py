@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import os
 import shlex
+import sysconfig
 from pathlib import Path
 
 import rltools
@@ -29,7 +30,9 @@ def _compiler() -> str:
     names = (f"-Dcblas_{kind}gemm=scipy_cblas_{kind}gemm" for kind in "sd")
     backend = ("-DRL_TOOLS_BACKEND_ENABLE_OPENBLAS", "-DRL_TOOLS_DISABLE_UNALIGNED_MEMORY_ALLOCATIONS")
     library = ("-Wl,--no-as-needed", f"-L{folder}", f"-Wl,-rpath,{folder}", f"-l{scipy_openblas32.get_library()}")
-    return shlex.join(["g++", *names, *backend, *library])
+    # RLtools links with libpython, whose folder the dynamic loader may not search.
+    python_library = f"-Wl,-rpath,{sysconfig.get_config_var('LIBDIR')}"
+    return shlex.join(["g++", *names, *backend, *library, python_library])
 
 
 def train(arguments: argparse.Namespace) -> Document:

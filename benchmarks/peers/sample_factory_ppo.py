@@ -1,9 +1,10 @@
 """Sample Factory: PPO on Gymnasium's Python environments (command_line.py has the usage).
 
-Sample Factory needs an older NumPy and Gymnasium, so it has its own virtual environment inside the other peers', whose
+Sample Factory needs an older Gymnasium, so it has its own virtual environment inside the other peers', whose NumPy and
 PyTorch it takes. --threads 1 is its serial mode, and 2 its asynchronous one. It logs only to a temporary folder.
 """
 
+# ruff: noqa: E402
 from __future__ import annotations
 
 import argparse
@@ -15,6 +16,12 @@ from typing import Any
 sys.path += map(str, Path(sys.prefix).parent.glob("lib/python3*/site-packages"))
 
 import gymnasium
+import torch
+from torch.jit._script import script
+
+# Sample Factory compiles its networks with TorchScript, which PyTorch 2.16 has only under a private name.
+torch.jit.script = script  # type: ignore[attr-defined]
+
 from sample_factory.algo.runners.runner import AlgoObserver
 from sample_factory.cfg.arguments import parse_full_cfg, parse_sf_args
 from sample_factory.envs.env_utils import register_env
