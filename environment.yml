@@ -21,4 +21,5 @@ dependencies:
   - cli11
   - tomlplusplus
   - fmt
+  - zlib
   - valgrind  # the regression check counts instructions with it

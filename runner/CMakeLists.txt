@@ -31,7 +31,7 @@ list(FILTER sources EXCLUDE REGEX ${cold})
 list(REMOVE_ITEM cold_sources config/sync_methods.cpp)
 list(APPEND sources config/sync_methods.cpp)
 set(libraries prl_atomic_file prl_envs prl_simulators prl_device prl_algorithms prl_tabular prl_parallel prl_mpi
-  nlohmann_json::nlohmann_json CLI11::CLI11 fmt::fmt tomlplusplus::tomlplusplus)
+  nlohmann_json::nlohmann_json CLI11::CLI11 fmt::fmt tomlplusplus::tomlplusplus ZLIB::ZLIB)
 
 # What runs before and after the rounds. Optimising it fully would take longer than it ever saves.
 add_library(prl_runner_cold OBJECT ${cold_sources})

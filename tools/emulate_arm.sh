@@ -22,7 +22,7 @@ if [[ ! -e $root/complete ]]; then
     -o Dir::State::status=/dev/null -o "Dir::Cache=$build/apt" -o Debug::NoLocking=1 -o "APT::Sandbox::User=$(id -un)")
   "${apt[@]}" update
   "${apt[@]}" install --download-only --no-install-recommends libc6-dev libopenmpi-dev libtbb-dev libhwloc-dev \
-    libbenchmark-dev catch2 nlohmann-json3-dev libcli11-dev libtomlplusplus-dev libfmt-dev
+    libbenchmark-dev catch2 nlohmann-json3-dev libcli11-dev libtomlplusplus-dev libfmt-dev zlib1g-dev
   for package in "$build"/apt/archives/*.deb; do dpkg-deb --extract "$package" "$root"; done
   find "$root" -lname '/*' -print0 | while read -rd '' link; do ln -sfnr "$root$(readlink "$link")" "$link"; done
   touch "$root/complete"

@@ -33,6 +33,7 @@ nlohmann-json3-dev  header  nlohmann/json.hpp
 libcli11-dev        header  CLI/CLI.hpp
 libtomlplusplus-dev header  toml++/toml.h
 libfmt-dev          header  fmt/format.h
+zlib1g-dev          header  zlib.h
 '"$([[ ${2-} != isolation ]] || printf '%s\n' 'iproute2 command ip' 'strace command strace')
 $([[ ${2-} != regress ]] || echo 'valgrind command valgrind')"
 

@@ -15,7 +15,7 @@
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/mpi_harness.hpp"
 #include "core/numerics/aligned_buffer.hpp"
-#include "parallel/transport/huge_page_floats.hpp"
+#include "core/process/huge_page_array.hpp"
 #include "parallel/transport/mpi/mpi_error.hpp"
 
 namespace prl {
@@ -32,7 +32,7 @@ struct Buffers {
   int count;
   AlignedBuffer<float> sent;
   AlignedBuffer<float> received;
-  HugePageFloats in_huge_pages{size()};
+  HugePageArray<float> in_huge_pages{size()};
 };
 
 using Exchange = void (*)(Buffers& buffers, int rank, MPI_Comm communicator);

@@ -32,8 +32,10 @@ _OTHER_FORMATS = {
         (".pt", ".pth", ".ckpt", ".pkl"),
         "torch.onnx.export, or torch.save(policy.to_torch(), FILE), which loads with weights_only=False",
     ),
-    **dict.fromkeys((".jit", ".torchscript"), "torch.jit.trace(policy.to_torch(), observations).save(FILE)"),
-    ".pt2": "torch.export.save(torch.export.export(policy.to_torch(), (observations,)), FILE)",
+    **dict.fromkeys(
+        (".pt2", ".jit", ".torchscript"),
+        "torch.export.save(torch.export.export(policy.to_torch(), (observations,)), FILE)",
+    ),
     **dict.fromkeys((".npz", ".npy"), "numpy.savez(FILE, **policy.to_torch().state_dict())"),
     **dict.fromkeys((".zip", ".h5", ".keras", ".pb", ".tflite"), "policy.to_torch() for a module to convert"),
 }

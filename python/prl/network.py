@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import math
+from functools import cached_property
 from typing import Any
 
 import numpy as np
-from numpy.lib.stride_tricks import sliding_window_view
 
 from prl.action_space import ActionSpace
 from prl.errors import Error
@@ -15,6 +15,7 @@ from prl.policy_file import Floats, encoders_of, is_squashed, planes_of, vector_
 
 OBSERVATION_BOUND = 10.0
 SDE_MEAN_BOUND = 2.0
+_PIXELS_AT_ONCE = 1 << 17  # so that their windows stay in the core's cache
 
 
 def _sigmoid(x: Floats) -> Any:
@@ -61,20 +62,43 @@ class Network:
         return [np.asarray(observation, np.float32)]
 
     def _layer(self, name: str, inputs: Floats) -> Floats:
-        return inputs @ self.tensors[f"{name}.weight"].T + self.tensors[f"{name}.bias"]
+        outputs: Floats = inputs @ self.tensors[f"{name}.weight"].T + self.tensors[f"{name}.bias"]
+        return outputs
 
     def _features(self, image: dict[str, Any], layers: range, images: Floats) -> Floats:
         shape = tuple(image["image_shape"])
         if images.shape[-len(shape) :] != shape:
             raise Error(f"the observation has shape {images.shape}, and the policy takes images of shape {shape}")
-        x = np.moveaxis(images, -1, -3) if image["channels_last"] else images
-        x = x.reshape(-1, *planes_of(image)) * np.float32(1 / 255)
+        planes = np.moveaxis(images, -1, -3) if image["channels_last"] else images
+        planes = planes.reshape(-1, *planes_of(image))
+        at_once = max(1, _PIXELS_AT_ONCE // math.prod(shape))
+        parts = np.split(planes, range(at_once, len(planes), at_once))
+        features = np.concatenate([self._convolved(part, layers) for part in parts])
+        return features.reshape(*images.shape[: -len(shape)], math.prod(features.shape[1:]))
+
+    @cached_property
+    def _kernels(self) -> list[Floats]:
+        """Each convolution's weights as [height * width * channels, outputs]."""
+        weights = (self.tensors[f"convolutions.{index}.weight"] for index in range(len(self.header["convolutions"])))
+        return [np.ascontiguousarray(weight.transpose(2, 3, 1, 0).reshape(-1, len(weight))) for weight in weights]
+
+    def _convolved(self, planes: Floats, layers: range) -> Floats:
+        # With the channels last, a row of a window is contiguous, which makes copying the windows cheap.
+        x = np.empty((len(planes), *planes.shape[2:], planes.shape[1]), np.float32)
+        np.stack(list(planes.swapaxes(0, 1)), -1, out=x)
+        x *= np.float32(1 / 255)
         for index in layers:
             _, kernel, stride = self.header["convolutions"][index]
-            weight, bias = (self.tensors[f"convolutions.{index}.{part}"] for part in ("weight", "bias"))
-            windows = sliding_window_view(x, (kernel, kernel), (2, 3))[:, :, ::stride, ::stride]
-            x = np.moveaxis(np.maximum(np.tensordot(windows, weight, ((1, 4, 5), (1, 2, 3))) + bias, 0), -1, 1)
-        return x.reshape(*images.shape[: -len(shape)], math.prod(x.shape[1:]))
+            weight = self._kernels[index]
+            count, height, width, channels = x.shape
+            places = (count, (height - kernel) // stride + 1, (width - kernel) // stride + 1)
+            image, row, column, value = x.strides
+            strides = (image, stride * row, stride * column, row, value)
+            windows = np.ndarray((*places, kernel, kernel * channels), x.dtype, x, strides=strides)
+            x = (windows.reshape(-1, len(weight)) @ weight).reshape(*places, weight.shape[1])
+            x += self.tensors[f"convolutions.{index}.bias"]
+            np.maximum(x, 0, out=x)
+        return x.transpose(0, 3, 1, 2)
 
     def _normalised(self, x: Floats, size: int) -> Floats:
         if x.shape[-1:] != (size,):

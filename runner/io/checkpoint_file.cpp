@@ -1,6 +1,7 @@
 #include "runner/io/checkpoint_file.hpp"
 
 #include <fmt/format.h>
+#include <zlib.h>
 
 #include <algorithm>
 #include <bit>
@@ -27,6 +28,15 @@ constexpr std::size_t kLargestCheckpointHeader = 1 << 28;
 
 std::string_view text_of(std::span<const std::byte> bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+}
+
+std::string checksum_of(std::span<const std::string_view> parts) {
+  uLong checksum = 0;
+  for (const std::string_view part : parts) {
+    // zlib starts anew for a null pointer, which an empty part may have.
+    if (!part.empty()) checksum = crc32_z(checksum, reinterpret_cast<const Bytef*>(part.data()), part.size());
+  }
+  return fmt::format("{:08x}", checksum);
 }
 
 // An item put together from its pieces.
@@ -110,7 +120,7 @@ void write_checkpoint(const std::filesystem::path& path, Json header, const RunS
   const std::string header_text = header.dump();
   std::vector<std::string_view> parts = {"", header_text};
   for (const WrittenItem& item : items) parts.insert(parts.end(), item.parts.begin(), item.parts.end());
-  const std::string line = fmt::format("{} {} {}\n", kCheckpointFormat, header_text.size(), digest_of_bytes(parts));
+  const std::string line = fmt::format("{} {} {}\n", kCheckpointFormat, header_text.size(), checksum_of(parts));
   parts.front() = line;
   write_file_atomically(path, parts);
 }
@@ -142,28 +152,29 @@ CheckpointFile::CheckpointFile(const std::string& option, const std::filesystem:
   if (ordinary) file.open(path, std::ios::binary | std::ios::ate);
   if (!file.is_open()) refuse("cannot be read");
   const auto file_bytes = static_cast<std::size_t>(file.tellg());
-  file.seekg(0);
 
-  read_more(file, std::min(file_bytes, kLongestFirstLine));
-  const std::size_t line_end = content_.find('\n');
-  if (!content_.starts_with("prl-checkpoint-") || line_end == std::string::npos) refuse("is no checkpoint");
+  std::string line(std::min(file_bytes, kLongestFirstLine), '\0');
+  read(file, 0, line);
+  const std::size_t line_end = line.find('\n');
+  if (!line.starts_with("prl-checkpoint-") || line_end == std::string::npos) refuse("is no checkpoint");
   std::string format;
   std::size_t header_bytes = 0;
   std::string digest;
-  std::istringstream(content_.substr(0, line_end)) >> format >> header_bytes >> digest;
+  std::istringstream(line.substr(0, line_end)) >> format >> header_bytes >> digest;
   if (!is_checkpoint_format(format)) refuse("is of another version of prl");
   const std::size_t body_begin = line_end + 1;
   if (header_bytes > file_bytes - body_begin) refuse("is damaged or cut short");
   if (header_bytes > kLargestCheckpointHeader) refuse("has a header of more than 256 MiB");
 
   std::size_t end = body_begin + header_bytes;
-  if (end > content_.size()) read_more(file, end - content_.size());
+  std::string header_text(header_bytes, '\0');
+  read(file, body_begin, header_text);
   // Copying and printing JSON recurse.
   const auto shallow = [this](int depth, Json::parse_event_t, const Json&) {
     if (depth > 32) refuse("is nested too deeply");
     return true;
   };
-  header_ = Json::parse(std::string_view(content_).substr(body_begin, header_bytes), shallow, false);
+  header_ = Json::parse(header_text, shallow, false);
   if (!header_.contains("items")) refuse("is damaged or cut short");
   read_header([&](const Json& header) {
     for (const Json& item : header.at("items")) {
@@ -176,9 +187,11 @@ CheckpointFile::CheckpointFile(const std::string& option, const std::filesystem:
   if (end != file_bytes) refuse("is damaged or cut short");
   if (static_cast<double>(file_bytes) > memory_bytes()) refuse("is larger than this machine's memory");
 
-  read_more(file, file_bytes - content_.size());
-  const std::string_view body = std::string_view(content_).substr(body_begin);
-  if (digest != digest_of_bytes({&body, 1})) refuse("is damaged or cut short");
+  content_ = HugePageArray<char>(file_bytes);
+  read(file, 0, content_.span());
+  const std::string_view body = content().substr(body_begin);
+  const std::string computed = has_fnv_digest(format) ? digest_of_bytes({&body, 1}) : checksum_of({&body, 1});
+  if (digest != computed) refuse("is damaged or cut short");
   try {
     read_header([&](const Json&) { migrate_checkpoint(format, header_); });
   } catch (const std::invalid_argument&) {
@@ -188,13 +201,12 @@ CheckpointFile::CheckpointFile(const std::string& option, const std::filesystem:
   remove_abandoned_parts(path);
 }
 
-void CheckpointFile::read_more(std::istream& file, std::size_t bytes) {
-  const std::size_t begin = content_.size();
-  content_.resize(begin + bytes);
-  if (!file.read(content_.data() + begin, static_cast<std::streamsize>(bytes))) refuse("cannot be read");
+void CheckpointFile::read(std::istream& file, std::size_t begin, std::span<char> bytes) const {
+  file.seekg(static_cast<std::streamoff>(begin));
+  if (!file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()))) refuse("cannot be read");
 }
 
-void CheckpointFile::copy_to(const std::filesystem::path& path) const { write_file_atomically(path, content_); }
+void CheckpointFile::copy_to(const std::filesystem::path& path) const { write_file_atomically(path, content()); }
 
 void CheckpointFile::refuse(const std::string& why) const {
   throw UsageError(fmt::format("{} {}: give a file that 'prl train --checkpoint' wrote", source_, why));
@@ -242,7 +254,7 @@ void CheckpointFile::restore(const RunState& state) const {
 void CheckpointFile::restore(const RunState::Piece& piece) const {
   const auto found = items_.find(piece.name);
   if (found == items_.end() || found->second.whole != piece.whole) refuse("is of another version of prl");
-  const std::string_view stored = std::string_view(content_).substr(found->second.begin, found->second.stored);
+  const std::string_view stored = content().substr(found->second.begin, found->second.stored);
   const std::string_view from = stored.substr(std::min(piece.offset, stored.size()), piece.bytes.size());
   if (!from.empty()) std::memcpy(piece.bytes.data(), from.data(), from.size());
   std::fill(piece.bytes.begin() + static_cast<std::ptrdiff_t>(from.size()), piece.bytes.end(), std::byte{0});

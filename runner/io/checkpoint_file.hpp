@@ -1,9 +1,9 @@
 // The file that keeps a run, whatever it learns: a header, and named items of bytes (core/run_state.hpp).
 //
 // It is one line "FORMAT HEADER_BYTES DIGEST", a header of JSON, then the items' bytes, in order, each without the
-// zeros that it ends with: a replay takes the room of what is in it. DIGEST is of all bytes after the line. Numbers are
-// little-endian. Of the header this file knows "settings", what defines the run's bits, "reached", after what the run goes
-// on, in words, and "items", names and sizes. migrate.hpp names the format, and reads the older ones.
+// zeros that it ends with: a replay takes the room of what is in it. DIGEST is the CRC-32 of all bytes after the line.
+// Numbers are little-endian. Of the header this file knows "settings", what defines the run's bits, "reached", after
+// what the run goes on, in words, and "items", names and sizes. migrate.hpp names the format, and reads the older ones.
 #pragma once
 
 #include <cstddef>
@@ -15,6 +15,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/process/huge_page_array.hpp"
 #include "core/run_state.hpp"
 #include "runner/io/run_record.hpp"
 
@@ -70,10 +71,11 @@ class CheckpointFile {
     std::size_t stored = 0;  // zeros follow
   };
 
-  void read_more(std::istream& file, std::size_t bytes);
+  void read(std::istream& file, std::size_t begin, std::span<char> bytes) const;
+  std::string_view content() const { return {content_.span().data(), content_.span().size()}; }
 
   std::string source_;
-  std::string content_;
+  HugePageArray<char> content_;
   Json header_;
   std::map<std::string, Item> items_;
 };

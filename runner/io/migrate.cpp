@@ -17,6 +17,7 @@ constexpr auto kOlderPolicyFormats = std::to_array<std::string_view>(
     {"prl-policy-1", "prl-policy-2", "prl-policy-3", "prl-policy-4", "prl-policy-5", "prl-policy-6", "prl-policy-7"});
 constexpr auto kOlderCheckpointFormats =
     std::to_array<std::string_view>({"prl-checkpoint-3", "prl-checkpoint-4", "prl-checkpoint-5"});
+constexpr std::string_view kLastFormatWithFnvDigest = "prl-checkpoint-6";  // Its header is today's.
 
 // --schedule also took the words that records have.
 constexpr std::array kOlderSchedules = {std::pair{"lock-step", "sync"}, std::pair{"free-running", "async"}};
@@ -100,8 +101,10 @@ bool is_policy_format(std::string_view format) {
   return format == kPolicyFormat || std::ranges::count(kOlderPolicyFormats, format) > 0;
 }
 
-bool is_checkpoint_format(std::string_view format) {
-  return format == kCheckpointFormat || std::ranges::count(kOlderCheckpointFormats, format) > 0;
+bool is_checkpoint_format(std::string_view format) { return format == kCheckpointFormat || has_fnv_digest(format); }
+
+bool has_fnv_digest(std::string_view format) {
+  return format == kLastFormatWithFnvDigest || std::ranges::count(kOlderCheckpointFormats, format) > 0;
 }
 
 void migrate_policy(Json& header) {
@@ -117,7 +120,7 @@ void migrate_policy(Json& header) {
 }
 
 void migrate_checkpoint(std::string_view format, Json& header) {
-  if (format == kCheckpointFormat) return;
+  if (std::ranges::count(kOlderCheckpointFormats, format) == 0) return;
   migrate_options(header);
   migrate_soft_target(header);
   if (header.at("settings").contains("/steps_per_round")) {

@@ -11,10 +11,12 @@
 namespace prl {
 
 inline constexpr std::string_view kPolicyFormat = "prl-policy-8";
-inline constexpr std::string_view kCheckpointFormat = "prl-checkpoint-6";
+inline constexpr std::string_view kCheckpointFormat = "prl-checkpoint-7";
 
 bool is_policy_format(std::string_view format);
 bool is_checkpoint_format(std::string_view format);
+// Older checkpoints have the digest of core/numerics/digest.hpp in place of a CRC-32.
+bool has_fnv_digest(std::string_view format);
 
 // Both throw nlohmann::json::exception or std::invalid_argument for a header that no release wrote.
 void migrate_policy(Json& header);

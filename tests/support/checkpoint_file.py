@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import json
+import zlib
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-FORMAT = "prl-checkpoint-6"
+FORMAT = "prl-checkpoint-7"
 
 
 @dataclass
@@ -24,7 +25,7 @@ def read(file: Path) -> Checkpoint:
     line, _, body = file.read_bytes().partition(b"\n")
     word, size, digest = line.decode().split()
     header = json.loads(body[: int(size)])
-    assert word.startswith("prl-checkpoint-") and digest == digest_of(body)
+    assert word.startswith("prl-checkpoint-") and digest == checksum_of(body, word)
     items = {}
     begin = int(size)
     for name, whole, stored in header["items"]:
@@ -39,7 +40,11 @@ def write(file: Path, checkpoint: Checkpoint) -> None:
     checkpoint.header["items"] = [[name, len(checkpoint.items[name]), len(part)] for name, part in stored.items()]
     header = json.dumps(checkpoint.header).encode()
     body = header + b"".join(stored.values())
-    file.write_bytes(f"{checkpoint.format} {len(header)} {digest_of(body)}\n".encode() + body)
+    file.write_bytes(f"{checkpoint.format} {len(header)} {checksum_of(body, checkpoint.format)}\n".encode() + body)
+
+
+def checksum_of(content: bytes, format: str = FORMAT) -> str:
+    return f"{zlib.crc32(content):08x}" if format == FORMAT else digest_of(content)
 
 
 def digest_of(content: bytes) -> str:

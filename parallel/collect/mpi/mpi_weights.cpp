@@ -10,7 +10,7 @@ MpiWeights::MpiWeights(const CollectionPlan& plan, const MpiSession& session)
   if (plan.broadcast == Broadcast::kToHosts) {
     share_on_host(plan.parameter_count);
   } else {
-    own_ = HugePageFloats(plan.parameter_count);
+    own_ = HugePageArray<float>(plan.parameter_count);
     values_ = own_.span();
   }
 }

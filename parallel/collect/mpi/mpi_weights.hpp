@@ -16,8 +16,8 @@
 #include <span>
 #include <vector>
 
+#include "core/process/huge_page_array.hpp"
 #include "parallel/collect/collection_plan.hpp"
-#include "parallel/transport/huge_page_floats.hpp"
 #include "parallel/transport/mpi/mpi_session.hpp"
 #include "parallel/transport/shared_region.hpp"
 
@@ -46,7 +46,7 @@ class MpiWeights {
 
   const MpiSession& session_;
   std::vector<int> sent_to_;  // by rank
-  HugePageFloats own_;
+  HugePageArray<float> own_;
   std::unique_ptr<SharedRegion> region_;
   std::span<float> values_;
   std::uint64_t round_ = 0;

@@ -28,8 +28,9 @@ planned size keeps the whole 5 %.
 from __future__ import annotations
 
 import math
-from collections.abc import Hashable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import astuple, dataclass
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
@@ -102,7 +103,8 @@ def typical(values: Sequence[float], among: int = 1, error: float | None = None)
     if error is None:
         error = error_after(n, is_answered=n in LOOKS)
     m, tail, finite = independent_values(values), error / 2 / among, np.isfinite(ordered).all()
-    forth, back = (np.log, np.exp) if ordered[0] > 0 else (np.asarray, np.asarray)
+    forth: Callable[[Any], Any] = np.log if ordered[0] > 0 else np.asarray
+    back: Callable[[Any], Any] = np.exp if ordered[0] > 0 else np.asarray
     if n >= LOOKS[0] and finite:
         kept = forth(ordered[n // 10 : n - n // 10])
         deviation = np.clip(forth(ordered), kept[0], kept[-1]).std(ddof=1)

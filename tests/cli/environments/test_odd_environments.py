@@ -182,3 +182,12 @@ def test_a_failing_close_and_a_space_that_is_never_stored_get_one_warning(tmp_pa
 def test_an_environment_that_only_a_later_rank_cannot_make_is_named(tmp_path):
     outcome = run(training_words(odd_env("logged", fails_from=1), MPI), tmp_path)
     assert outcome.status == 2 and "no licence" in outcome.own_errors[0]
+
+
+def test_a_factory_may_be_annotated_with_a_type_that_is_not_imported(tmp_path):
+    (tmp_path / "typed.py").write_text(
+        "import gymnasium\n"
+        "def make(worker_index: OnlyForTheTypeChecker) -> Env:\n"
+        "    return gymnasium.make('CartPole-v1', max_episode_steps=4)\n"
+    )
+    assert train(tmp_path, "--env py:typed.py:make --envs 2 --steps-per-round 16 --rounds 1")["counts"]["episodes"] == 4

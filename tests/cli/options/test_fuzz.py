@@ -87,7 +87,7 @@ def test_checkpoint_headers_with_a_valid_checksum(tmp_path, algorithm):
         header, case = mutated(body[:size], random.Random(seed))
         changed, length = header + body[size:], len(header) if seed > 0 else 2**64 - 1
         (tmp_path / "bad").write_bytes(
-            f"{checkpoint_file.FORMAT} {length} {checkpoint_file.digest_of(changed)}\n".encode() + changed
+            f"{checkpoint_file.FORMAT} {length} {checkpoint_file.checksum_of(changed)}\n".encode() + changed
         )
         assert_survives(tmp_path, ["train", "--resume", "bad", "--steps", "512", "--record", "record.json"], case)
 

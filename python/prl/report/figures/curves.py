@@ -57,7 +57,7 @@ def _draw_line(axes: Axes, line: Line) -> None:
         axes.text(place, height, "▲", color=line.colour, ha="center", transform=axes.get_xaxis_transform())
     if line.band is None or np.isposinf(y).all():
         return
-    lows, highs = (np.column_stack([x, ends])[~np.isnan(line.band[0])] for ends in line.band)
+    lows, highs = (np.column_stack([x, ends])[~np.isnan(np.asarray(line.band[0], float))] for ends in line.band)
     outline = np.concatenate([lows, highs[::-1]])
     # Only the finite ends set the scale, and an open interval runs to the edge.
     axes.update_datalim(outline)
