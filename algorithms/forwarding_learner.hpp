@@ -18,6 +18,8 @@ class ForwardingLearner : public Learner {
   void compute_gradient(int update, int shard) override { learner_->compute_gradient(update, shard); }
   int gradient_parts() const override { return learner_->gradient_parts(); }
   int part_of_parameter(std::size_t parameter) const override { return learner_->part_of_parameter(parameter); }
+  bool has_common_work() const override { return learner_->has_common_work(); }
+  void do_common_work(int shard, int part) override { learner_->do_common_work(shard, part); }
   void compute_gradient_part(int update, int shard, int part) override {
     learner_->compute_gradient_part(update, shard, part);
   }

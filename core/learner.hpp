@@ -125,6 +125,11 @@ class Learner {
   // The part to which a parameter belongs.
   virtual int part_of_parameter(std::size_t /*parameter*/) const { return 0; }
 
+  // Work that the parts divide evenly, since one of them would otherwise take longer. If there is any, all parts of a
+  // shard must have done their share before compute_gradient_part() of one. compute_gradient() includes it.
+  virtual bool has_common_work() const { return false; }
+  virtual void do_common_work(int /*shard*/, int /*part*/) {}
+
   // compute_gradient() of one part. All parts, in whatever threads, write what compute_gradient() does, bit by bit.
   virtual void compute_gradient_part(int update, int shard, int /*part*/) { compute_gradient(update, shard); }
 

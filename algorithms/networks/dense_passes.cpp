@@ -117,7 +117,7 @@ void pass_back_layer(const DenseLayer& layer, const float* parameters, int rows,
   const float* weights = parameters + layer.weight_offset;
   // dx = dy W^T is computed as (W dy^T)^T if the layer has more outputs than rows, so that less has to be transposed.
   // But a product skips zeros only in its first factor, which behind a ReLU gains more unless the rows are few.
-  constexpr int kFewestSparseRows = 96;
+  constexpr int kFewestSparseRows = kLaneCount == 16 ? 96 : 64;
   const bool skips_zeros = x.activation == Activation::kRelu && rows >= kFewestSparseRows;
   if (layer.outputs <= rows || skips_zeros) {
     // W is transposed in parts, which are still in the cache when the product reads them. With AVX-512, a product that

@@ -36,6 +36,7 @@ struct SacLearner::Shard {
   int index;  // the shard's index among all learners' shards
   ReplayBuffer replay;
   std::array<Part, 2> parts;
+  AlignedBuffer<float> returns;
 };
 
 SacLearner::SacLearner(const NetworkLayout& layout, const SacSetting& setting, const LearnerPlan& plan,
@@ -52,7 +53,8 @@ SacLearner::SacLearner(const NetworkLayout& layout, const SacSetting& setting, c
     shards_.push_back(
         std::make_unique<Shard>(Shard{s,
                                       ReplayBuffer(layout.spec, share(setting.replay_capacity, s, plan.shards.total)),
-                                      {Part(layout, setting, rows), Part(layout, setting, rows)}}));
+                                      {Part(layout, setting, rows), Part(layout, setting, rows)},
+                                      AlignedBuffer<float>(area(rows, 1))}));
   }
 }
 
@@ -131,18 +133,32 @@ void SacLearner::draw_noise(int shard, int part, std::span<float> noise) const {
 float SacLearner::learning_rate() const { return learning_rate_of(setting_, round_, plan_.total_rounds); }
 
 void SacLearner::compute_gradient(int update, int shard) {
+  Part& policy = shards_[static_cast<std::size_t>(shard)]->parts[0];
+  draw_batch(shard, policy.slots, policy.batch);
+  compute_returns(shard, 1, Piece{});
   for (int part = 0; part < gradient_parts(); ++part) compute_gradient_part(update, shard, part);
+}
+
+void SacLearner::do_common_work(int shard, int part) { compute_returns(shard, part, {part, gradient_parts()}); }
+
+void SacLearner::compute_returns(int shard, int part, Piece piece) {
+  Shard& own = *shards_[static_cast<std::size_t>(shard)];
+  Part& work = own.parts[static_cast<std::size_t>(part)];
+  draw_batch(shard, work.slots, work.batch);
+  draw_noise(shard, 1, work.noise);
+  const IndexSpan rows = piece.share_of(rows_of(shard));
+  if (rows.count == 0) return;
+  work.loss.returns(storage_.parameters.data(), targets_.data(), work.batch, work.noise.data(), rows, own.returns.data());
 }
 
 void SacLearner::compute_gradient_part(int /*update*/, int shard, int part) {
   Shard& own = *shards_[static_cast<std::size_t>(shard)];
   Part& work = own.parts[static_cast<std::size_t>(part)];
-  draw_batch(shard, work.slots, work.batch);
-  draw_noise(shard, part, work.noise);
+  if (part == 0) draw_noise(shard, part, work.noise);
   const float* theta = storage_.parameters.data();
   const SacTerms terms =
       part == 0 ? work.loss.policy(theta, work.batch, work.noise.data(), gradient(shard))
-                : work.loss.critics(theta, targets_.data(), work.batch, work.noise.data(), gradient(shard));
+                : work.loss.critics(theta, work.batch, own.returns.data(), gradient(shard));
   work.sums.loss += terms.loss;
   work.sums.entropy += terms.entropy;
 }

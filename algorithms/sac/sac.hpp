@@ -19,6 +19,7 @@
 #include "algorithms/sac/sac_setting.hpp"
 #include "core/learner.hpp"
 #include "core/policies/network_layout.hpp"
+#include "core/process/parallel_pieces.hpp"
 
 namespace prl {
 
@@ -38,6 +39,9 @@ class SacLearner final : public Learner {
   // Part 0 is the policy with the temperature, and part 1 is the critics.
   int gradient_parts() const override { return 2; }
   int part_of_parameter(std::size_t parameter) const override { return layout_.network_of(parameter); }
+  // The critics' regression targets are a fifth of an update. Without them, both parts take equally long.
+  bool has_common_work() const override { return true; }
+  void do_common_work(int shard, int part) override;
   void compute_gradient_part(int update, int shard, int part) override;
   std::span<float> gradient(int shard) override { return storage_.gradients[static_cast<std::size_t>(shard)]; }
   void apply_gradient(ParameterRange range, std::span<const float> gradient, double gradient_square_sum) override;
@@ -64,6 +68,8 @@ class SacLearner final : public Learner {
   struct Shard;
 
   void take_steps(const SegmentView& segment, Shard& shard);
+  // Draws the part's batch, and computes the regression targets of some of its rows.
+  void compute_returns(int shard, int part, Piece piece);
 
   NetworkLayout layout_;
   SacSetting setting_;

@@ -19,7 +19,6 @@ SacLoss::SacLoss(const NetworkLayout& layout, const SacSetting& setting, int row
       actions_(stds_.size()),
       log_probs_(area(rows, 1)),
       inputs_(area(rows, layout.spec.observation_size + layout.spec.head_size)),
-      returns_(area(rows, 1)),
       d_values_(area(rows, 1)),
       own_rows_(area(rows, 1)),
       d_own_actions_(stds_.size()),
@@ -31,13 +30,13 @@ float SacLoss::temperature(const float* parameters) const {
   return setting_.temperature * fast_exp(parameters[layout_.log_temperature_offset]);
 }
 
-void SacLoss::sample(const float* parameters, const float* observations, const float* noise) {
+void SacLoss::sample(const float* parameters, const float* observations, const float* noise, int count) {
   const int size = layout_.spec.head_size;
   const bool sde = layout_.spec.sde;
-  heads_ = policy_.forward(parameters, observations, rows_);
-  const float* log_stds = sde ? deviations_.forward(parameters, policy_.features(), rows_) : heads_ + size;
+  heads_ = policy_.forward(parameters, observations, count);
+  const float* log_stds = sde ? deviations_.forward(parameters, policy_.features(), count) : heads_ + size;
   constexpr double kCostOfAction = 1000.0;
-  parallel_spans(rows_, kCostOfAction * size, [&](IndexSpan rows) { sample_rows(log_stds, noise, rows); });
+  parallel_spans(count, kCostOfAction * size, [&](IndexSpan rows) { sample_rows(log_stds, noise, rows); });
 }
 
 void SacLoss::sample_rows(const float* log_stds, const float* noise, IndexSpan rows) {
@@ -57,37 +56,45 @@ void SacLoss::sample_rows(const float* log_stds, const float* noise, IndexSpan r
   }
 }
 
-std::array<const float*, 2> SacLoss::judge(const float* parameters, const float* observations, const float* actions) {
+std::array<const float*, 2> SacLoss::judge(const float* parameters, const float* observations, const float* actions,
+                                           int count) {
   const NetworkSpec& spec = layout_.spec;
   const int width = spec.observation_size + spec.head_size;
-  parallel_spans(rows_, gather_cost(area(width, 1)), [&](IndexSpan rows) {
+  parallel_spans(count, gather_cost(area(width, 1)), [&](IndexSpan rows) {
     float* row = inputs_.data() + area(rows.first, width);
     for (int r = rows.first; r < rows.end(); ++r) {
       row = std::copy_n(observations + area(r, spec.observation_size), spec.observation_size, row);
       row = std::copy_n(actions + area(r, spec.head_size), spec.head_size, row);
     }
   });
-  return {critics_[0].forward(parameters, inputs_.data(), rows_),
-          critics_[1].forward(parameters, inputs_.data(), rows_)};
+  return {critics_[0].forward(parameters, inputs_.data(), count),
+          critics_[1].forward(parameters, inputs_.data(), count)};
 }
 
-SacTerms SacLoss::critics(const float* parameters, const float* targets, const TransitionColumns& batch,
-                          const float* noise, std::span<float> gradient) {
+void SacLoss::returns(const float* parameters, const float* targets, const TransitionColumns& batch, const float* noise,
+                      IndexSpan rows, float* y) {
+  const NetworkSpec& spec = layout_.spec;
   const float alpha = temperature(parameters);
-  const float weight = 1.0F / static_cast<float>(setting_.batch);
-  const float* next = normaliser_.apply(parameters, batch.next_observations.data(), rows_);
-  sample(parameters, next, noise);
-  const auto next_values = judge(targets, next, actions_.data());
-  for (std::size_t r = 0; r < returns_.size(); ++r) {
-    const float soft_value = std::min(next_values[0][r], next_values[1][r]) - alpha * log_probs_[r];
-    returns_[r] = batch.rewards[r] + batch.discounts[r] * soft_value;
+  const float* const raw = batch.next_observations.data() + area(rows.first, spec.observation_size);
+  const float* const next = normaliser_.apply(parameters, raw, rows.count);
+  sample(parameters, next, noise + area(rows.first, spec.head_size), rows.count);
+  const auto next_values = judge(targets, next, actions_.data(), rows.count);
+  for (std::size_t n = 0; n < area(rows.count, 1); ++n) {
+    const std::size_t r = area(rows.first, 1) + n;
+    const float soft_value = std::min(next_values[0][n], next_values[1][n]) - alpha * log_probs_[n];
+    y[r] = batch.rewards[r] + batch.discounts[r] * soft_value;
   }
-  const auto values =
-      judge(parameters, normaliser_.apply(parameters, batch.observations.data(), rows_), batch.actions.data());
+}
+
+SacTerms SacLoss::critics(const float* parameters, const TransitionColumns& batch, const float* y,
+                          std::span<float> gradient) {
+  const float weight = 1.0F / static_cast<float>(setting_.batch);
+  const float* const observations = normaliser_.apply(parameters, batch.observations.data(), rows_);
+  const auto values = judge(parameters, observations, batch.actions.data(), rows_);
   SacTerms terms;
   for (std::size_t i = 0; i < 2; ++i) {
-    for (std::size_t r = 0; r < returns_.size(); ++r) {
-      const float error = values[i][r] - returns_[r];
+    for (std::size_t r = 0; r < d_values_.size(); ++r) {
+      const float error = values[i][r] - y[r];
       d_values_[r] = error * weight;
       terms.loss += static_cast<double>(0.5F * error * error * weight);
     }
@@ -138,8 +145,8 @@ SacTerms SacLoss::policy(const float* parameters, const TransitionColumns& batch
   const float alpha = temperature(parameters);
   const float weight = 1.0F / static_cast<float>(setting_.batch);
   const float* observations = normaliser_.apply(parameters, batch.observations.data(), rows_);
-  sample(parameters, observations, noise);
-  const auto values = judge(parameters, observations, actions_.data());
+  sample(parameters, observations, noise, rows_);
+  const auto values = judge(parameters, observations, actions_.data(), rows_);
   std::fill_n(d_values_.data(), rows_, -weight);
   const bool sde = layout_.spec.sde;
   float* const d_log_stds = sde ? deviations_.cleared_derivatives() : d_heads_.data() + size;

@@ -30,9 +30,11 @@ class SacLoss {
  public:
   SacLoss(const NetworkLayout& layout, const SacSetting& setting, int rows);
 
-  // Writes the critics' part of `gradient`. `targets` are laid out like `parameters`.
-  SacTerms critics(const float* parameters, const float* targets, const TransitionColumns& batch, const float* noise,
-                   std::span<float> gradient);
+  // Writes some rows of y, which has the whole batch. `targets` are laid out like `parameters`.
+  void returns(const float* parameters, const float* targets, const TransitionColumns& batch, const float* noise,
+               IndexSpan rows, float* y);
+  // Writes the critics' part of `gradient`.
+  SacTerms critics(const float* parameters, const TransitionColumns& batch, const float* y, std::span<float> gradient);
   // Writes the policy's and the temperature's part of `gradient`.
   SacTerms policy(const float* parameters, const TransitionColumns& batch, const float* noise,
                   std::span<float> gradient);
@@ -41,9 +43,9 @@ class SacLoss {
 
  private:
   // Samples actions_ with their log_probs_ for normalised observations.
-  void sample(const float* parameters, const float* observations, const float* noise);
+  void sample(const float* parameters, const float* observations, const float* noise, int count);
   // Returns both critics' values of these observations and actions.
-  std::array<const float*, 2> judge(const float* parameters, const float* observations, const float* actions);
+  std::array<const float*, 2> judge(const float* parameters, const float* observations, const float* actions, int count);
   void sample_rows(const float* log_stds, const float* noise, IndexSpan rows);
   // Writes d_actions_, the derivative of -min_i Q_i by the actions.
   void pass_back_critics(const float* parameters, std::array<const float*, 2> values, IndexSpan rows);
@@ -61,7 +63,6 @@ class SacLoss {
   AlignedBuffer<float> actions_;
   AlignedBuffer<float> log_probs_;
   AlignedBuffer<float> inputs_;  // the critics' inputs
-  AlignedBuffer<float> returns_;
   AlignedBuffer<float> d_values_;
   AlignedBuffer<int> own_rows_;  // the rows at which one critic is the smaller
   AlignedBuffer<float> d_own_actions_;

@@ -200,8 +200,13 @@ void ThreadUpdate::take_part(int thread) {
 void ThreadUpdate::run_updates(Share& share) {
   const PartScope learning(TimePart::kOther);
   const std::span<const float> gradient = summed_gradient(share);
+  const bool shares_common_work = groups_ > rows_ && learner_.has_common_work();
   for (int update = 0; update < learner_.updates_due() && !leave_; ++update) {
     switch_to_gradients();
+    if (shares_common_work) {
+      guard([&] { do_common_work(share); });
+      barrier_.arrive_and_wait(waiter_);
+    }
     guard([&] { compute_gradients(update, share); });
     // Threads of one column read each other's gradients.
     if (rows_ > 1) {
@@ -218,6 +223,12 @@ void ThreadUpdate::run_updates(Share& share) {
     });
     guard([&] { step_share(share, gradient); });
     if (!one_barrier_) barrier_.arrive_and_wait(waiter_, [this] { finish_update(); });
+  }
+}
+
+void ThreadUpdate::do_common_work(const Share& share) {
+  for (int shard = share.shards.begin; shard < share.shards.end; ++shard) {
+    for (int part = share.parts.begin; part < share.parts.end; ++part) learner_.do_common_work(shard, part);
   }
 }
 

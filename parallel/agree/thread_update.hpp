@@ -5,6 +5,7 @@
 // allows, with the shards divided among the rows of a column. A thread that has a part to itself, on all shards, sums and
 // steps what it has computed and will read again: then no gradients and no parameters cross between cores but the few of
 // blocks in which two parts meet. Threads of one column exchange gradients and parameters, so there is a barrier more.
+// Columns also meet after the work that their parts have in common (Learner::has_common_work()).
 //
 // An update ends with a barrier, at which finish_update() is called. Where each thread has one whole part and the learner
 // finishes_updates_late(), that barrier is left out: a thread steps exactly its part's parameters and goes on to their next
@@ -98,6 +99,7 @@ class ThreadUpdate : private LoopThreads {
   void enter_as_learner(int thread) const;
   void take_part(int thread);
   void run_updates(Share& share);
+  void do_common_work(const Share& share);
   void compute_gradients(int update, const Share& share);
   void sum_share(Share& share);
   void sum_block(std::size_t block, Share& share, int piece = 0);

@@ -22,7 +22,7 @@ bool has_dominant_network(const RunConfiguration& c) {
   // Two threads pass through one such network about 1.5 times as fast as one, and a thread for each network gains 1 / share.
   constexpr double kLeastShare = 0.75;
   constexpr double kFewestParameters = 50'000;
-  // Both of SAC's losses pass through the critics, so its parts take about equally long.
+  // SAC's parts take about equally long.
   if (!c.network.has_value_network()) return false;
   const NetworkLayout layout(c.network);
   std::array<double, 2> weights{};

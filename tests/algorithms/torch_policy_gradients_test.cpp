@@ -314,7 +314,11 @@ TEST_CASE("SAC's three gradients and its log-probabilities are autograd's, also 
   SacLoss loss(layout, {.batch = kRows, .temperature = 0.25F}, kRows);
   AlignedBuffer<float> of_critics(layout.parameter_count);
   AlignedBuffer<float> of_policy(layout.parameter_count);
-  loss.critics(parameters.data(), targets.data(), batch, noise.data(), of_critics.span());
+  AlignedBuffer<float> returns(kRows);
+  for (const IndexSpan rows : {IndexSpan{0, 3}, IndexSpan{3, kRows - 3}}) {
+    loss.returns(parameters.data(), targets.data(), batch, noise.data(), rows, returns.data());
+  }
+  loss.critics(parameters.data(), batch, returns.data(), of_critics.span());
   const SacTerms terms = loss.policy(parameters.data(), batch, noise.data(), of_policy.span());
 
   const Tensor theta = column(parameters.data(), parameters.size()).requires_grad_();

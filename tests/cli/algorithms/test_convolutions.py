@@ -65,6 +65,8 @@ def test_outputs_and_gradients_are_those_of_pytorch(pong_policy, tmp_path, devic
         assert (part - flat(parameter.grad)).norm() < 1e-3 * parameter.grad.norm()
     policy, heads = prl.load_policy(pong_policy), expected[: 37 * 6].detach().numpy().reshape(37, 6)
     assert policy.outputs(images) == pytest.approx(heads, rel=1e-4, abs=1e-6)
+    assert policy.outputs(np.asfortranarray(images)) == pytest.approx(heads, rel=1e-4, abs=1e-6)
+    assert policy.outputs(images[:0]).shape == (0, 6)
     assert policy.to_torch().outputs(torch.tensor(images)).detach().numpy() == pytest.approx(heads, rel=1e-4, abs=1e-6)
 
 

@@ -268,6 +268,13 @@ def test_a_history_is_extended(tmp_path):
     assert read_history(path) == [line, line]
 
 
+def test_a_checkpoint_with_a_crc_resumes(tmp_path):
+    folder = ROOT / "tests/stored/policy-8"
+    assert checkpoint_file.read(folder / "crc.checkpoint").format == "prl-checkpoint-7"
+    new = record_of(tmp_path, "train", "--resume", folder / "crc.checkpoint")
+    assert new["parameters_digest"] == read_json(folder / "ppo.json")["parameters_digest"]
+
+
 def test_a_learner_that_counted_each_actors_rollout_as_a_round_resumes_its_annealing(tmp_path):
     stored = ROOT / "tests/stored/policy-8/actors.checkpoint"
     assert checkpoint_file.read(stored).count("round") == 6

@@ -28,7 +28,7 @@ def test_exchanges_alone_move_the_bytes_of_the_formulas(tmp_path: Path) -> None:
         for form in AGREEMENTS:
             expected = traffic_of(form, workers, PARAMETERS)
             assert (found[form, workers]["bytes"], found[form, workers]["messages"]) == (expected.bytes, expected.messages)
-        assert found["fp16", workers]["bytes"] == pytest.approx(2 * PARAMETERS * workers * (workers - 1), rel=0.001)
+        assert found["fp16", workers]["bytes"] == pytest.approx(2 * (2 * PARAMETERS) * (workers - 1), rel=0.001)
         assert len(found["server", workers]["seconds"]) == 4
 
 
