@@ -11,7 +11,9 @@ PACKAGE = Path(prl.__file__).parent
 
 
 def imported_files(path):
-    for node in ast.walk(ast.parse(path.read_text())):
+    tree = ast.parse(path.read_text())
+    # The imports within its functions are for a machine that has the whole suite.
+    for node in tree.body if path.name == "gpu_parts.py" else ast.walk(tree):
         if isinstance(node, ast.ImportFrom) and (node.module or "").partition(".")[0] == "prl":
             module = PACKAGE.parent.joinpath(*node.module.split("."))
             candidates = [module, *(module / alias.name for alias in node.names)]

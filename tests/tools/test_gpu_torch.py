@@ -148,7 +148,8 @@ def test_the_choice_agrees_with_torchs_own_table_of_its_builds(monkeypatch, mach
     specification.loader.exec_module(tool)
     monkeypatch.setattr("platform.machine", lambda: machine)
     for capability in (37, *cuda.DEVICE_REQUIREMENT):
-        for driver in (11, 12, 13):
+        # From CUDA 13 on, the capability 101 is called 110.
+        for driver in (11, 12) if capability == 101 else (11, 12, 13):
             fitting = []
             for version, codes in cuda.PYTORCH_RELEASES_CODE_CC.items():
                 has_code = any(capability in cuda.DEVICE_REQUIREMENT[code] for code in codes[machine])
