@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -75,7 +76,7 @@ class TorchPolicy(torch.nn.Module):
         x = x.reshape(-1, *planes_of(image)) / 255
         for index in layers:
             x = self.convolutions[index](x).relu()
-        return x.reshape(*images.shape[: -len(image["image_shape"])], -1)
+        return x.reshape(*images.shape[: -len(image["image_shape"])], math.prod(x.shape[1:]))
 
     def _vector(self, x: torch.Tensor) -> torch.Tensor:
         if not self.normalises:

@@ -125,3 +125,33 @@ def test_a_pool_takes_the_functions_and_classes_of_the_script(tmp_path, method, 
     done = run_script(tmp_path, method, how)
     assert done.returncode == 0, done.stderr
     assert float(done.stdout.split()[-1]) == 4 * 2 * 3**2
+
+
+ANNOTATED = """
+import dataclasses, functools, sys
+from prl.env_host import pickled
+
+def decorated(function):
+    return functools.wraps(function)(lambda *arguments: function(*arguments))
+
+@dataclasses.dataclass
+class Env:
+    state: NotImported | None = None
+
+    @decorated
+    def step(self, action: NotImported, *, scale: int = 3) -> tuple[NotImported]:
+        return action * scale
+
+def make(worker_index: NotImported = 0) -> NotImported:
+    return Env()
+
+pickled.write(make, sys.argv[1])
+"""
+
+
+def test_a_scripts_factory_arrives_with_its_file_name_and_with_annotations_that_cannot_be_evaluated(tmp_path):
+    (tmp_path / "script.py").write_text(ANNOTATED)
+    subprocess.run([sys.executable, tmp_path / "script.py", tmp_path / "factory"], check=True)
+    make = pickled.read(str(tmp_path / "factory"), "", "")
+    assert make().step(2) == 6
+    assert make.__code__.co_filename == str(tmp_path / "script.py")

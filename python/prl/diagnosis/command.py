@@ -7,6 +7,7 @@ import json
 import os
 import shlex
 import shutil
+import subprocess
 import sys
 from dataclasses import asdict
 from pathlib import Path
@@ -161,6 +162,9 @@ def main(words: list[str]) -> int:
     own, python = _script_words(options), interpreter(options.python)
     if shutil.which(python) is None:
         raise Error(f"{python} cannot be started: give the script's interpreter as --python")
+    is_too_old = [python, "-S", "-c", "import sys; print(sys.version_info < (3, 10))"]
+    if subprocess.run(is_too_old, capture_output=True, check=False).stdout.strip() == b"True":
+        raise Error(f"{python} is older than Python 3.10, which prl diagnose needs: give a newer one as --python")
     seconds = seconds_of("--budget", options.budget)
     racing = seconds_of("--race-budget", options.race_budget)
     start_up, unhooked = _START_UP_SECONDS, max(seconds, _UNHOOKED_SECONDS)

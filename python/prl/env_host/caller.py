@@ -44,9 +44,9 @@ class _LimitedFile(io.BytesIO):
 
 def _pickled(value: Any) -> bytes | None:
     with contextlib.suppress(Exception), _LimitedFile() as file:  # an object's own __reduce__ may raise anything
-        import cloudpickle
+        from prl.env_host import by_value
 
-        cloudpickle.dump(value, file, 4)
+        by_value.Pickler(file, 4).dump(value)
         return file.getvalue()
     return None
 
@@ -113,9 +113,9 @@ def write(environment: str, path: str) -> None:
         module_name, _, attribute = str(spec.entry_point).partition(":")
         maker = getattr(sys.modules["__main__"], attribute, None) if module_name == "__main__" else spec.entry_point
         with contextlib.suppress(Exception):  # one that cannot be sent stays unknown to the workers
-            import cloudpickle
+            from prl.env_host import by_value
 
-            specs[name] = _digest_of_spec(spec), cloudpickle.dumps(dataclasses.replace(spec, entry_point=maker))
+            specs[name] = _digest_of_spec(spec), by_value.dumps(dataclasses.replace(spec, entry_point=maker))
     modules: dict[str, dict[str, tuple[bytes, bytes | None, bool]]] = {}
     for file, module in _shared_modules():
         # The workers import the running script only if the environment's name leads to it.

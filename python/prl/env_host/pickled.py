@@ -49,10 +49,11 @@ def _large_arrays(path: str) -> Iterator[memoryview]:
 
 def write(factory: Any, path: str) -> None:
     """Pickles the object with this interpreter's search path, on which the modules that it refers to lie."""
-    import cloudpickle
     import numpy as np
 
-    class Pickler(cloudpickle.Pickler):  # type: ignore[misc]
+    from prl.env_host import by_value
+
+    class Pickler(by_value.Pickler):
         def reducer_override(self, value: Any) -> Any:
             is_array = type(value) in (np.ndarray, np.recarray, np.memmap) and not value.dtype.hasobject
             if not is_array or value.nbytes < LARGE_BYTES or type(value.__reduce_ex__(5)[1][0]) is pickle.PickleBuffer:

@@ -14,6 +14,7 @@ from threading import get_ident
 from types import FunctionType
 from typing import Any
 
+from prl.pickled_code import keep_file_names
 from prl.watching import counters, edited, remedies, trackers
 from prl.watching.clock import CLOCK, INFERENCE, LEARNING, LOGGING, REST, timed
 from prl.watching.environments import hook_environment, hook_if_environment, hook_vector
@@ -152,6 +153,7 @@ def install() -> None:
     for path, names in _LOGGING.items():
         for name in names:
             replace_on_import(path, name, timed(LOGGING))
+    on_import("cloudpickle:Pickler", keep_file_names)
     trackers.switch_off(setting().folder)
     edited.install()
     remedies.install()

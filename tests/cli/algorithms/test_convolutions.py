@@ -66,7 +66,7 @@ def test_outputs_and_gradients_are_those_of_pytorch(pong_policy, tmp_path, devic
     policy, heads = prl.load_policy(pong_policy), expected[: 37 * 6].detach().numpy().reshape(37, 6)
     assert policy.outputs(images) == pytest.approx(heads, rel=1e-4, abs=1e-6)
     assert policy.outputs(np.asfortranarray(images)) == pytest.approx(heads, rel=1e-4, abs=1e-6)
-    assert policy.outputs(images[:0]).shape == (0, 6)
+    assert policy.outputs(images[:0]).shape == policy.to_torch().outputs(torch.tensor(images[:0])).shape == (0, 6)
     assert policy.to_torch().outputs(torch.tensor(images)).detach().numpy() == pytest.approx(heads, rel=1e-4, abs=1e-6)
 
 

@@ -344,3 +344,27 @@ def test_the_tightest_quota_of_either_version_counts(tmp_path):
         (tmp_path / name).write_text(content)
     assert cpu_quota("0::/a/b", tmp_path) == (1.5, tmp_path / "a")
     assert cpu_quota("3:cpu,cpuacct:/c\n2:memory:/a", tmp_path)[0] == 0.5
+
+
+def test_a_line_of_the_script_is_named_although_its_workers_got_it_in_a_pickle(diagnose):
+    Path("train.py").write_text(
+        "import time, gymnasium\n"
+        "class Slow(gymnasium.Wrapper):\n"
+        "    def step(self, action):\n"
+        "        time.sleep(0.01)\n"
+        "        return super().step(action)\n"
+        "if __name__ == '__main__':\n"
+        "    envs = gymnasium.vector.AsyncVectorEnv([lambda: Slow(gymnasium.make('CartPole-v1'))], context='spawn')\n"
+        "    envs.reset()\n"
+        "    while True:\n"
+        "        envs.step([0])\n"
+    )
+    assert 'train.py:4"' in json.dumps(diagnose("train.py", after_steps=50))
+
+
+def test_an_interpreter_that_is_too_old_is_refused(tmp_path):
+    (tmp_path / "train.py").touch()
+    old = tmp_path / "python"
+    old.write_text(f'#!/bin/sh\nexec "{sys.executable}" -c "import sys; sys.version_info = (3, 9); $3"\n')
+    old.chmod(0o755)
+    expect_usage_error(run(["diagnose", "--python", str(old), "train.py"], tmp_path), "3.10")
