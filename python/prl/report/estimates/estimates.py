@@ -36,6 +36,7 @@ _OVER_SEEDS: dict[str, Statistic] = {
     "interquartile_mean": interquartile_mean,
     "ratio_of_means": lambda first, second: mean(first) / mean(second),
     "ratio_of_medians": lambda first, second: median(first) / median(second),
+    "ratio_of_interquartile_means": lambda first, second: interquartile_mean(first) / interquartile_mean(second),
     "difference_of_means": lambda first, second: mean(first) - mean(second),
     "difference_of_interquartile_means": lambda first, second: interquartile_mean(first) - interquartile_mean(second),
 }

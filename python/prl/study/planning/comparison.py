@@ -38,6 +38,7 @@ ESTIMATORS_WITH_BASELINE = (
     "paired_difference",
     "ratio_of_means",
     "ratio_of_medians",
+    "ratio_of_interquartile_means",
     "ratio_by_digest",
     "difference_of_means",
     "difference_of_interquartile_means",
