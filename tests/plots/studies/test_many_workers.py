@@ -1,5 +1,6 @@
 """The study `many_workers`: its rows against theory, its search's rule, and its figure."""
 
+import csv
 from dataclasses import replace
 from pathlib import Path
 from unittest import mock
@@ -47,6 +48,12 @@ def test_no_timed_row_has_more_workers_than_cores_or_a_fixed_order(cores):
             assert cell.workers <= cores and not cell.option("order")
 
 
+@pytest.mark.parametrize(("actors", "serial"), [("ppo-actors-16", "ppo-serial"), ("vtrace-impala-16", "vtrace-serial")])
+def test_actors_have_the_serial_runs_sizes(actors, serial):
+    for option in ("envs", "steps-per-round", "minibatch"):
+        assert CELLS[actors].option(option) == CELLS[serial].option(option)
+
+
 def test_ape_x_has_an_actor_for_each_other_core_and_is_evaluated_as_often_as_dqn():
     dqn, apex = (cell for cell in STUDY.cells_on(build_with(6)) if cell.group == "replay")
     assert apex.workers == 5
@@ -82,35 +89,39 @@ def test_the_search_has_none_of_the_reported_seeds():
     for cell in CELLS.values():
         for replicate in range(1, amounts["seeds"] + 1):
             arguments = cell.arguments(amounts, replicate, StepCosts())
-            assert int(arguments[arguments.index("--seed") + 1]) not in search.SEEDS
+            assert int(arguments[arguments.index("--seed") + 1]) not in search.ALL_SEEDS
 
 
-def searched(name, mean_return):
-    """The tried settings and the winner, if the seeds' returns lie within 400 of mean_return(rate, batch)."""
+def searched(mean_return):
+    """The winner and the tried rates of the serial row, if the seeds' returns lie within 500 of mean_return(rate)."""
 
-    def final_return(cell, setting, seed, build, folder):
-        return mean_return(*setting) + 100 * (seed - search.SEEDS[4])
+    def final_return(cell, build, folder, rate, seed):
+        return mean_return(rate) + 100 * (seed - search.ALL_SEEDS[5])
 
     with mock.patch.object(search, "final_return", final_return):
-        returns = search.search(CELLS[name], build_with(2), Path())
-    return returns, search.chosen(returns, search.DEFAULTS["ppo"])
+        return search.search(CELLS["ppo-serial"], build_with(2), Path())
 
 
 def test_the_search_widens_until_the_winner_has_a_worse_neighbour_on_each_side():
-    returns, winner = searched(
-        "ppo-serial", lambda rate, batch: 1000 * (rate <= 0.005) * rate / 0.001 - 9 * abs(batch - 64)
-    )
-    assert winner == (0.005, 64)
-    assert {(0.012, 64), (0.002, 64), (0.005, 32), (0.005, 128)} <= returns.keys()
+    winner, returns = searched(lambda rate: 1e6 * rate * (rate <= 0.012))
+    assert winner == 0.012
+    assert {0.005, 0.03} <= returns.keys()
 
 
-def test_the_search_keeps_the_default_against_a_lead_within_the_seeds_scatter():
-    returns, winner = searched("ppo-hogwild-8", lambda rate, batch: 100 * (rate == 0.002))
-    assert search.best(returns) == (0.002, 256)
-    assert winner == search.DEFAULTS["ppo"]
+def test_the_search_keeps_the_lower_rate_against_a_lead_within_the_seeds_scatter():
+    winner, returns = searched(lambda rate: {0.0008: 1000, 0.002: 1050}.get(rate, 0))
+    assert search.ranked(returns)[0] == 0.002
+    assert winner == 0.0008
 
 
-@pytest.mark.parametrize("rows", [7, 12])
+def test_every_searched_row_has_the_rate_that_the_stored_search_chose():
+    with (ROOT / "results/reference/many_workers/search.csv").open() as file:
+        chosen = {row["configuration"]: float(row["rate"]) for row in csv.DictReader(file) if row["chosen"] == "True"}
+    rates = {cell.name: cell.option("learning-rate") for cell in CELLS.values()}
+    assert chosen == {name: float(rates[name]) for name in search.cells_with_own_rates()}
+
+
+@pytest.mark.parametrize("rows", [7, 11])
 def test_the_figure_has_a_line_for_each_row_of_an_edited_table(rows, tmp_path, monkeypatch):
     stored = ROOT / "results/reference/many_workers"
     labels = [f"my method {number}" for number in range(7, rows + 1)]
@@ -128,3 +139,4 @@ def test_the_figure_has_a_line_for_each_row_of_an_edited_table(rows, tmp_path, m
     assert len({text.get_color() for text in names.values()}) == len(names)
     heights = sorted(text.get_position()[1] for text in names.values())
     assert min(np.diff(heights)) > 0.05
+    assert set(labels) < {text.get_text() for text in drawings[1].axes[0].texts}

@@ -39,6 +39,7 @@ _EARLIER_DESIGNS = {
     "algorithms": {("a2c", "InvertedPendulum-v5"), ("vtrace", "InvertedPendulum-v5")},
     "algorithm_seeds": {("serial", "Acrobot-v1"), ("other_seeds", "InvertedPendulum-v5")},
 }
+_CELLS_OF_EARLIER_DESIGNS = {"many_workers.actor_critic-vtrace"}
 _MOVED_CELLS = {
     "whole_training.tuning-preset": "learning_at_scale.tuning-preset",
     "whole_training.tuning-best": "learning_at_scale.tuning-best",
@@ -107,6 +108,8 @@ def _move_cells(plan: Plan) -> None:
 
 
 def _is_retired(name: str, cells: list[dict[str, Any]]) -> bool:
+    if any(cell["name"] in _CELLS_OF_EARLIER_DESIGNS for cell in cells):
+        return True
     design = {(cell["group"], cell["options"].get("env")) for cell in cells}
     return name not in built_in_studies() or bool(design & _EARLIER_DESIGNS.get(name, set()))
 
