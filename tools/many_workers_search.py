@@ -27,7 +27,7 @@ from prl.study.running.freshness import record_name, write_whole
 
 STUDY = Path(__file__).parents[1] / "experiments/studies/many_workers.toml"
 FIRST_SEEDS = range(5001, 5005)
-ALL_SEEDS = range(5001, 5011)
+ALL_SEEDS = range(5001, 5009)
 RATES = (0.00002, 0.00005, 0.00012, 0.0003, 0.0008, 0.002, 0.005, 0.012, 0.03, 0.08, 0.2)
 COLUMNS = ("configuration", "rate", "chosen", "mean_return", "returns")
 
