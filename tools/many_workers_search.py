@@ -2,7 +2,8 @@
 
 Every cell that names a learning rate of its own is searched, with its own number of workers. PATTERN chooses among them.
 A search starts at the cell's rate, and goes on until the best rate has a worse one on each side.
-The two best rates then get more seeds. Too high a rate fails abruptly, so the higher one must lead by a standard error.
+The two best rates and any between them then get more seeds. Too high a rate fails abruptly, so a higher one must lead by
+a standard error.
 FOLDER keeps the finished runs, and gets all returns in search.csv.
 """
 
@@ -45,9 +46,12 @@ def ranked(returns: Returns) -> list[float]:
 
 
 def chosen(finalists: Returns) -> float:
-    lower, higher = sorted(finalists)
-    standard_error = math.sqrt(sum(variance(values) / len(values) for values in finalists.values()))
-    return higher if mean(finalists[higher]) - mean(finalists[lower]) > standard_error else lower
+    best, *higher_rates = sorted(finalists)
+    for rate in higher_rates:
+        standard_error = math.sqrt((variance(finalists[rate]) + variance(finalists[best])) / len(ALL_SEEDS))
+        if mean(finalists[rate]) - mean(finalists[best]) > standard_error:
+            best = rate
+    return best
 
 
 def final_return(cell: Configuration, build: Build, folder: Path, rate: float, seed: int) -> float:
@@ -71,7 +75,8 @@ def search(cell: Configuration, build: Build, folder: Path) -> tuple[float, Retu
     while untried := neighbours(centre) - returns.keys():
         returns |= {rate: train(rate, FIRST_SEEDS) for rate in untried}
         centre = ranked(returns)[0]
-    finalists = {rate: train(rate, ALL_SEEDS) for rate in ranked(returns)[:2]}
+    lower, higher = sorted(ranked(returns)[:2])
+    finalists = {rate: train(rate, ALL_SEEDS) for rate in returns if lower <= rate <= higher}
     return chosen(finalists), returns | finalists
 
 

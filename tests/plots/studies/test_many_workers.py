@@ -114,6 +114,11 @@ def test_the_search_keeps_the_lower_rate_against_a_lead_within_the_seeds_scatter
     assert winner == 0.0008
 
 
+def test_a_rate_between_the_two_best_gets_all_seeds_too():
+    _, returns = searched(lambda rate: {0.0003: 1000, 0.0008: 900, 0.002: 1050}.get(rate, 0))
+    assert len(returns[0.0008]) == len(search.ALL_SEEDS)
+
+
 def test_every_searched_row_has_the_rate_that_the_stored_search_chose():
     with (ROOT / "results/reference/many_workers/search.csv").open() as file:
         chosen = {row["configuration"]: float(row["rate"]) for row in csv.DictReader(file) if row["chosen"] == "True"}
