@@ -137,7 +137,11 @@ def difference_faults(
     for first, second in pairs:
         # A run across hosts is meant to have other cores than one on a single host.
         machine_keys = ("cpu", "usable_cores") if hosts_of(first) == hosts_of(second) == 1 else ("cpu",)
-        sides.append((_settings(first, differs, machine_keys), _settings(second, differs, machine_keys)))
+        subject, baseline = (_settings(record, differs, machine_keys) for record in (first, second))
+        if "reused" in first or "reused" in second:
+            # An earlier build did not record later settings. Its runs were taken over because they end the same.
+            subject, baseline = baseline | subject, subject | baseline
+        sides.append((subject, baseline))
     sides.append((_planned(definitions[0]), _planned(definitions[1])))
     different: set[str] = set()
     for subject, baseline in sides:
