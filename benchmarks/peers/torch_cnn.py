@@ -28,7 +28,7 @@ def gradient(arguments: argparse.Namespace) -> Document:
         nn.Linear(3136, 512),
         nn.ReLU(inplace=True),
         nn.Linear(512, OUTPUTS),
-    ).to(memory_format=torch.channels_last)  # type: ignore[call-overload]
+    ).to(memory_format=torch.channels_last)
     images = torch.randint(256, (BATCH, 4, 84, 84), dtype=torch.uint8).contiguous(memory_format=torch.channels_last)
 
     def plain(pixels: torch.Tensor) -> torch.Tensor:

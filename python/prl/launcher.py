@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import atexit
 import json
+import ctypes
 import os
 import re
 import select
@@ -22,6 +23,7 @@ from prl.mpi_launcher import HYDRA_HOSTFILE_VARIABLE, HYDRA_PROXY, ONE_HOST_SETT
 from prl.process_tree import living, processes_by_session
 from prl.watchdog import GRACE_SECONDS, Watchdog, send
 
+_PIDFD_OPEN = 434  # the system call's number on x86-64 and on Arm
 _TICK_SECONDS = 0.1
 OUTPUT = "{output}"  # in a command: the file that it writes
 # By these a program would take itself for the task that srun started, though it is only that task's child.
@@ -108,10 +110,8 @@ class Child:
             stderr=self._errors,
             start_new_session=True,  # Ctrl-C reaches this script alone, which then ends its children in order
         )
-        try:
-            self._ended = os.pidfd_open(self._process.pid)  # readable once it has
-        except (AttributeError, OSError):  # conda's Python, and kernels before 5.3
-            self._ended = -1
+        # It is readable once the process has ended, and -1 on kernels before 5.3. conda's Python lacks os.pidfd_open.
+        self._ended: int = ctypes.CDLL(None).syscall(_PIDFD_OPEN, self._process.pid, 0)
         self.timed_out = False
 
     def __enter__(self) -> Child:

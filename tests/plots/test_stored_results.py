@@ -118,7 +118,9 @@ def test_a_plan_runs_no_code_of_the_user_and_keeps_that_codes_estimates(tmp_path
     today = rows_in(tmp_path)
     assert "planted" not in sys.modules
     assert any(row.get("carried_over") for row in today.values())
-    assert {name: today[name]["value"] for name in released} == {name: row["value"] for name, row in released.items()}
+    values = {name: row["value"] for name, row in released.items()}
+    # The last digit of a logarithm depends on the CPU and on NumPy's version.
+    assert {name: today[name]["value"] for name in released} == pytest.approx(values, rel=1e-12)
 
 
 def test_the_estimates_of_other_runs_in_the_output_are_not_carried_over(tmp_path):

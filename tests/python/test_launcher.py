@@ -28,8 +28,8 @@ def test_a_signal_stops_once_and_what_was_ignored_stays_so() -> None:
     assert (ended.returncode, ended.stdout.split("\n")) == (0, ["goes on", "clears up", ""]), ended.stderr
 
 
-def test_a_python_without_pidfd_open_waits_too(monkeypatch) -> None:
-    monkeypatch.delattr("os.pidfd_open", raising=False)
+def test_a_kernel_without_pidfd_open_waits_too(monkeypatch) -> None:
+    monkeypatch.setattr("prl.launcher._PIDFD_OPEN", -1)
     with Child(["sh", "-c", "sleep 0.1; exit 3"], 60.0) as child:
         child.wait(60.0)
         assert child.poll() == 3

@@ -81,7 +81,8 @@ def test_rows_that_learn_differently_are_checked_against_different_digests():
     study = replace(STUDY, amounts={"full": {"checked_seeds": 2}})
     expected = ExpectedDigests(build_with(2))
     keys = {expected.of(arguments)["serial"] for arguments in checked_runs(study, FULL, build_with(2))}
-    assert len(keys) == 2 * sum(not cell.timed for cell in CELLS.values())
+    # The two rows of rollout workers learn the same.
+    assert len(keys) == 2 * (sum(not cell.timed for cell in CELLS.values()) - 1)
 
 
 def test_the_search_has_none_of_the_reported_seeds():

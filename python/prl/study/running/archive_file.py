@@ -7,7 +7,7 @@ import lzma
 import tarfile
 from collections.abc import Callable
 from pathlib import Path
-from typing import IO
+from typing import IO, Any
 
 from prl.input_file import MIB, RESULT, Limit, LimitError, within
 from prl.output_file import replace_file
@@ -15,6 +15,7 @@ from prl.output_file import replace_file
 _CONTENT = Limit("an archive", 1024)
 _HEADER = Limit("a member's header", 1)
 _MOST_MEMBERS = 200_000
+_HEADER_TYPES = (b"L", b"K", b"x", b"g", b"X")  # GNU's long names and links, and the extended headers of pax
 
 
 class _LimitedStream(lzma.LZMAFile):
@@ -38,9 +39,21 @@ class _LimitedStream(lzma.LZMAFile):
 
 def read_archive(path: Path, take: Callable[[str, IO[bytes]], None]) -> None:
     """Calls `take` with each file's base name and content. Raises ValueError for a damaged archive, and LimitError."""
+
+    class Member(tarfile.TarInfo):
+        def _proc_member(self, archive: tarfile.TarFile) -> Any:
+            """tarfile's hook for subclasses. It reads a long header in pieces, which the stream would let pass."""
+            if self.type in _HEADER_TYPES:
+                _HEADER.check_size(f"a header in {path}", self.size)
+            return super()._proc_member(archive)  # type: ignore[misc]
+
     total_bytes = 0
     try:
-        with within(path, _CONTENT), _LimitedStream(path) as stream, tarfile.open(fileobj=stream, mode="r:") as archive:
+        with (
+            within(path, _CONTENT),
+            _LimitedStream(path) as stream,
+            tarfile.open(fileobj=stream, mode="r:", tarinfo=Member) as archive,
+        ):
             for count, member in enumerate(archive, start=1):
                 if count > _MOST_MEMBERS:
                     raise LimitError(f"{path} has more than {_MOST_MEMBERS:,} files: unpack it, and give the folder")
