@@ -1,9 +1,10 @@
 """Searches the learning rates of the study many_workers: python -m tools.many_workers_search PRL FOLDER [PATTERN]
 
-Every cell that names a learning rate of its own is searched, with its own number of workers. PATTERN chooses among them.
+Every cell that names a learning rate of its own is searched, with its own number of workers.
+PATTERN chooses among them.
 A search starts at the cell's rate, and goes on until the best rate has a worse one on each side.
-The two best rates and any between them then get more seeds. Too high a rate fails abruptly, so a higher one must lead by
-a standard error.
+The two best rates and any between them then get more seeds.
+Too high a rate fails abruptly, so a higher one must lead by a standard error.
 FOLDER keeps the finished runs, and gets all returns in search.csv.
 """
 

@@ -35,8 +35,8 @@ struct alignas(kCacheLineBytes) SacLearner::Part {
 struct SacLearner::Shard {
   int index;  // the shard's index among all learners' shards
   ReplayBuffer replay;
-  std::array<Part, 2> parts;
   AlignedBuffer<float> returns;
+  std::array<Part, 2> parts;
 };
 
 SacLearner::SacLearner(const NetworkLayout& layout, const SacSetting& setting, const LearnerPlan& plan,
@@ -53,8 +53,8 @@ SacLearner::SacLearner(const NetworkLayout& layout, const SacSetting& setting, c
     shards_.push_back(
         std::make_unique<Shard>(Shard{s,
                                       ReplayBuffer(layout.spec, share(setting.replay_capacity, s, plan.shards.total)),
-                                      {Part(layout, setting, rows), Part(layout, setting, rows)},
-                                      AlignedBuffer<float>(area(rows, 1))}));
+                                      AlignedBuffer<float>(area(rows, 1)),
+                                      {Part(layout, setting, rows), Part(layout, setting, rows)}}));
   }
 }
 
@@ -148,7 +148,8 @@ void SacLearner::compute_returns(int shard, int part, Piece piece) {
   draw_noise(shard, 1, work.noise);
   const IndexSpan rows = piece.share_of(rows_of(shard));
   if (rows.count == 0) return;
-  work.loss.returns(storage_.parameters.data(), targets_.data(), work.batch, work.noise.data(), rows, own.returns.data());
+  work.loss.returns(storage_.parameters.data(), targets_.data(), work.batch, work.noise.data(), rows,
+                    own.returns.data());
 }
 
 void SacLearner::compute_gradient_part(int /*update*/, int shard, int part) {
@@ -156,9 +157,8 @@ void SacLearner::compute_gradient_part(int /*update*/, int shard, int part) {
   Part& work = own.parts[static_cast<std::size_t>(part)];
   if (part == 0) draw_noise(shard, part, work.noise);
   const float* theta = storage_.parameters.data();
-  const SacTerms terms =
-      part == 0 ? work.loss.policy(theta, work.batch, work.noise.data(), gradient(shard))
-                : work.loss.critics(theta, work.batch, own.returns.data(), gradient(shard));
+  const SacTerms terms = part == 0 ? work.loss.policy(theta, work.batch, work.noise.data(), gradient(shard))
+                                   : work.loss.critics(theta, work.batch, own.returns.data(), gradient(shard));
   work.sums.loss += terms.loss;
   work.sums.entropy += terms.entropy;
 }

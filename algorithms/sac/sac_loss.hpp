@@ -45,7 +45,8 @@ class SacLoss {
   // Samples actions_ with their log_probs_ for normalised observations.
   void sample(const float* parameters, const float* observations, const float* noise, int count);
   // Returns both critics' values of these observations and actions.
-  std::array<const float*, 2> judge(const float* parameters, const float* observations, const float* actions, int count);
+  std::array<const float*, 2> judge(const float* parameters, const float* observations, const float* actions,
+                                    int count);
   void sample_rows(const float* log_stds, const float* noise, IndexSpan rows);
   // Writes d_actions_, the derivative of -min_i Q_i by the actions.
   void pass_back_critics(const float* parameters, std::array<const float*, 2> values, IndexSpan rows);

@@ -14,7 +14,7 @@ from prl.study.command.cell import PROGRAM, command_options
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build
 from prl.study.planning.configuration import ALL_HOSTS, REPEATED_OPTIONS, SHOWN, STOPWATCH, Configuration, whole_number
-from prl.study.planning.placeholders import PLACEHOLDER
+from prl.study.planning.placeholders import PLACEHOLDER, for_workers
 from prl.study.planning.schema import StudyFile, split_cell
 from prl.study.planning.study_file import Table, check_names, check_one_line, listed, option_text
 from prl.study.planning.worker_counts import sweep_sizes
@@ -76,6 +76,8 @@ def _training_options(name: str, given: dict[str, Any]) -> dict[str, str]:
     sweeps_threads = "{workers}" in (options.get("learner-threads"), options.get("threads-per-worker"))
     if "{workers}" in name and options.get("collect", "serial") != "serial" and not sweeps_threads:
         options.setdefault("workers", "{workers}")
+    if "{workers}" not in name and (workers := whole_number(options.get("workers", ""))):
+        options |= {key: for_workers(value, workers) for key, value in options.items() if key not in REPEATED_OPTIONS}
     return options
 
 

@@ -1,6 +1,7 @@
 """The placeholders of a study file, such as {workers} and {4*workers}.
 
 {workers}                 In a cell's name, it repeats the cell for each number of workers.
+                          In any other cell, it is the cell's own option `workers`.
 {4*workers}               A multiple of the number of workers, or of an amount.
 {8/workers}               The quotient, rounded up, as an option's whole value.
 {one_worker_less}         One less than {workers}, which leaves a core to a learner.
@@ -12,6 +13,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Mapping
 from typing import Any
@@ -29,3 +31,10 @@ def fill(text: str, values: Mapping[str, Any]) -> str:
         return str(int(found["factor"]) * int(value) if found["factor"] else value)
 
     return PLACEHOLDER.sub(filled, text)
+
+
+def for_workers(text: str, workers: int) -> str:
+    """Fills in a fixed number of workers."""
+    if quotient := re.fullmatch(r"\{(\d+)/workers\}", text):
+        return str(math.ceil(int(quotient[1]) / workers))
+    return fill(text, {"workers": workers})
