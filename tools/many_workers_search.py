@@ -31,7 +31,7 @@ STUDY = Path(__file__).parents[1] / "experiments/studies/many_workers.toml"
 FIRST_SEEDS = range(5001, 5005)
 ALL_SEEDS = range(5001, 5009)
 RATES = (0.00002, 0.00005, 0.00012, 0.0003, 0.0008, 0.002, 0.005, 0.012, 0.03, 0.08, 0.2)
-COLUMNS = ("configuration", "rate", "chosen", "mean_return", "returns")
+COLUMNS = ("configuration", "rate", "chosen", "mean_return", "returns", "commit")
 
 Returns = dict[float, list[float]]  # by rate, then by seed
 
@@ -103,7 +103,7 @@ def main(program: Path, folder: Path, pattern: str = "*") -> None:
             winner, returns = search(cells[name], build, folder)
             for rate, values in sorted(returns.items()):
                 by_seed = " ".join(f"{value:.0f}" for value in values)
-                table.writerow((name, rate, rate == winner, round(mean(values)), by_seed))
+                table.writerow((name, rate, rate == winner, round(mean(values)), by_seed, build.provenance["commit"]))
 
 
 if __name__ == "__main__":
