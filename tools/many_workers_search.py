@@ -1,9 +1,10 @@
 """Searches the learning rates of the study many_workers: python -m tools.many_workers_search PRL FOLDER [PATTERN]
 
-Every cell that names a learning rate of its own is searched, with its own number of workers. PATTERN chooses among them.
+Every cell that names a learning rate of its own is searched, with its own number of workers.
+PATTERN chooses among them.
 A search starts at the cell's rate, and goes on until the best rate has a worse one on each side.
-The two best rates and any between them then get more seeds. Too high a rate fails abruptly, so a higher one must lead by
-a standard error.
+The two best rates and any between them then get more seeds.
+Too high a rate fails abruptly, so a higher one must lead by a standard error.
 FOLDER keeps the finished runs, and gets all returns in search.csv.
 """
 
@@ -30,7 +31,7 @@ STUDY = Path(__file__).parents[1] / "experiments/studies/many_workers.toml"
 FIRST_SEEDS = range(5001, 5005)
 ALL_SEEDS = range(5001, 5009)
 RATES = (0.00002, 0.00005, 0.00012, 0.0003, 0.0008, 0.002, 0.005, 0.012, 0.03, 0.08, 0.2)
-COLUMNS = ("configuration", "rate", "chosen", "mean_return", "returns")
+COLUMNS = ("configuration", "rate", "chosen", "mean_return", "returns", "commit")
 
 Returns = dict[float, list[float]]  # by rate, then by seed
 
@@ -102,7 +103,7 @@ def main(program: Path, folder: Path, pattern: str = "*") -> None:
             winner, returns = search(cells[name], build, folder)
             for rate, values in sorted(returns.items()):
                 by_seed = " ".join(f"{value:.0f}" for value in values)
-                table.writerow((name, rate, rate == winner, round(mean(values)), by_seed))
+                table.writerow((name, rate, rate == winner, round(mean(values)), by_seed, build.provenance["commit"]))
 
 
 if __name__ == "__main__":
