@@ -103,7 +103,7 @@ def main(program: Path, folder: Path, pattern: str = "*") -> None:
             winner, returns = search(cells[name], build, folder)
             for rate, values in sorted(returns.items()):
                 by_seed = " ".join(f"{value:.0f}" for value in values)
-                table.writerow((name, rate, rate == winner, round(mean(values)), by_seed, build.provenance["commit"]))
+                table.writerow((name, rate, rate == winner, round(mean(values)), by_seed, build.build["commit"]))
 
 
 if __name__ == "__main__":
