@@ -5,7 +5,7 @@ from prl.study.planning.study import load_study
 STUDY = """
 title = "t"
 [groups.g]
-options = { envs = "{4*workers}", rounds = "{10/workers}" }
+options = { envs = "{4*workers}", rounds = "{10 / workers}", epochs = "{one_worker_less}" }
 cells.three = { collect = "threads", workers = 3 }
 """
 
@@ -13,4 +13,4 @@ cells.three = { collect = "threads", workers = 3 }
 def test_sizes_follow_a_cells_own_number_of_workers(tmp_path):
     (tmp_path / "mine.toml").write_text(STUDY)
     (cell,) = load_study(tmp_path / "mine.toml").cells
-    assert (cell.option("envs"), cell.option("rounds")) == ("12", "4")
+    assert (cell.option("envs"), cell.option("rounds"), cell.option("epochs")) == ("12", "4", "2")

@@ -33,8 +33,13 @@ def fill(text: str, values: Mapping[str, Any]) -> str:
     return PLACEHOLDER.sub(filled, text)
 
 
+def shared_out(value: str, counts: Mapping[str, int]) -> str:
+    """An option's value, in which {8/workers} or {8/one_worker_less} stands for that quotient, rounded up."""
+    share = re.fullmatch(r"\{(\d+) ?/ ?(workers|one_worker_less)\}", value)
+    return str(math.ceil(int(share[1]) / counts[share[2]])) if share else value
+
+
 def for_workers(text: str, workers: int) -> str:
     """Fills in a fixed number of workers."""
-    if quotient := re.fullmatch(r"\{(\d+)/workers\}", text):
-        return str(math.ceil(int(quotient[1]) / workers))
-    return fill(text, {"workers": workers})
+    counts = {"workers": workers, "one_worker_less": max(1, workers - 1)}
+    return shared_out(fill(text, counts), counts)

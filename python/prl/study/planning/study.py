@@ -5,7 +5,6 @@ It is a TOML file, which docs/writing-a-study.md describes. The suite's files an
 
 from __future__ import annotations
 
-import math
 import re
 from collections import Counter
 from collections.abc import Iterator
@@ -26,7 +25,7 @@ from prl.study.planning.comparison import Declaration, load_comparisons
 from prl.study.planning.configuration import ALL_HOSTS, Amounts, Configuration
 from prl.study.planning.omitted_values import check_complete, restored
 from prl.study.planning.page import Drawn, Page, drawn_of, page_of
-from prl.study.planning.placeholders import fill
+from prl.study.planning.placeholders import fill, shared_out
 from prl.study.planning.profile import Profile, profile_names
 from prl.study.planning.runs import Question, Run, Stage, interleave
 from prl.study.planning.schema import study_file_of
@@ -41,12 +40,6 @@ from prl.study.running.inputs import Inputs
 from prl.suite import SUITE
 
 FOLDER = SUITE / "experiments" / "studies"
-
-
-def _shared_out(value: str, counts: dict[str, int]) -> str:
-    """An option's value, in which {8/workers} or {8/one_worker_less} stands for that quotient, rounded up."""
-    share = re.fullmatch(r"\{(\d+) ?/ ?(workers|one_worker_less)\}", value)
-    return str(math.ceil(int(share[1]) / counts[share[2]])) if share else value
 
 
 @dataclass(frozen=True)
@@ -119,7 +112,7 @@ class Study:
             for workers in counts if "{workers}" in cell.name else [1]:
                 values = {**sweep_sizes(most_cores), "workers": workers, "all_cores": build.physical_cores}
                 values["one_worker_less"] = max(1, workers - 1)
-                options = tuple((key, _shared_out(fill(value, values), values)) for key, value in cell.options)
+                options = tuple((key, shared_out(fill(value, values), values)) for key, value in cell.options)
                 if cell.times_whole_runs and cell.option("stop-after"):
                     # It is to train so many rounds, and must not stop earlier at the target.
                     options = tuple(option for option in options if option[0] != "stop-at-return")
