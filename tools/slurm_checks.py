@@ -122,6 +122,16 @@ def test_a_requeued_job_ends_like_an_uninterrupted_one(cause: str) -> None:
     assert record["parameters_digest"] == serial_digest(training)
 
 
+def test_a_job_of_one_node_keeps_its_launcher_on_loopback() -> None:
+    training = f"{CHEAP_TRAINING} --rounds 20"
+    train = f'"$PRL" train {training} --collect mpi --workers 2 --step-cost wait:10ms --record run.json'
+    watch = "while [ ! -e run.json ]; do ss -Hltnp | grep -E 'mpirun|prl' >>sockets; sleep 0.1; done"
+    shell(f"sbatch --wait -N1 -n2 --wrap {shlex.quote(f'{train} & {watch}')}")
+    addresses = {line.split()[3].rpartition(":")[0] for line in Path("sockets").read_text().splitlines()}
+    assert addresses == {"127.0.0.1"}
+    assert read("run.json")["parameters_digest"] == serial_digest(training)
+
+
 def reproduce(options: str) -> dict[str, dict[str, Any]]:
     """Runs prl reproduce and returns a record of each configuration, checking that it used the planned hosts."""
     run_in_allocation(f'"$PRL" reproduce {options} --output out')

@@ -94,15 +94,14 @@ void prepare_to_start_ranks() {
       {"OMPI_MCA_orte_enable_recovery", "1"},
       {"OMPI_MCA_rmaps_base_oversubscribe", "1"},
       {"OMPI_MCA_hwloc_base_binding_policy", "none"},
-      // Spawned actors share the cores of the learner's host, also in a batch job.
-      {"OMPI_MCA_ras", "^slurm,tm,lsf,gridengine"},
-      {"OMPI_MCA_plm", "^slurm,tm,lsf"},
       // Its own words about a death would hide the learner's one line.
       {"OMPI_MCA_orte_execute_quiet", "1"},
       // If its libevent uses epoll, Open MPI 4.1 with PMIx 4.2 fails about one start in ten after ranks have died.
       {"EVENT_NOEPOLL", "1"},
   };
   for (const auto& [name, value] : settings) setenv(name, value, 0);
+  // Spawned actors share the cores of the learner's host, also in a batch job.
+  ignore_allocation();
   // Separate jobs talk over TCP. A launcher of the user's may have other hosts for them.
   const bool stays_on_this_host = launched_ranks() == 0 && launcher_stays_on_this_host();
   if (stays_on_this_host || has_only_loopback()) choose_loopback();

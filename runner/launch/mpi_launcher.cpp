@@ -31,6 +31,8 @@
 namespace prl {
 namespace {
 
+constexpr const char* kNoBatchSystems = "^slurm,tm,lsf,gridengine";
+
 std::vector<std::filesystem::path> folders_of_path() {
   const char* const variable = std::getenv("PATH");
   std::istringstream text(variable != nullptr ? variable : "");
@@ -56,6 +58,8 @@ std::vector<std::string> prepare_open_mpi() {
                                  mpirun.passed_over.string()));
   }
   shelter_mpi_daemons();
+  // If Slurm's name for the node is not the host's, mpirun would take it for another host and start a daemon there.
+  if (is_on_only_node_of_job()) ignore_allocation();
   if (launcher_stays_on_this_host()) {
     preload_loopback_library();
     set_one_host_defaults(open_mpi_major());
@@ -247,9 +251,16 @@ void end_job_before_mpi(int status) {
   if (started == 0 && launched_ranks() > 1) ask_hydra_to_abort(status);
 }
 
+void ignore_allocation() {
+  ::setenv("OMPI_MCA_ras", kNoBatchSystems, 0);
+  ::setenv("OMPI_MCA_plm", "^slurm,tm,lsf", 0);
+  ::setenv("PRTE_MCA_ras", "^slurm,pbs,lsf,gridengine", 0);
+  ::setenv("PRTE_MCA_plm", "^slurm,tm,lsf", 0);
+}
+
 bool launcher_stays_on_this_host() {
   const bool in_batch_job = has_variable({"SLURM_JOB", "PBS_JOBID", "LSB_JOBID", "PE_HOSTFILE"});
-  const bool ignores_allocation = variable_or_empty("OMPI_MCA_ras") == "^slurm,tm,lsf,gridengine";
+  const bool ignores_allocation = variable_or_empty("OMPI_MCA_ras") == kNoBatchSystems;
   if (in_batch_job && !ignores_allocation) return false;
   if (has_variable({"FLUX_", "OPAL_PREFIX", "OPAL_SYSCONFDIR", "PRTE_PREFIX"})) return false;
   const std::filesystem::path system = mpi_configuration_folder();

@@ -25,6 +25,9 @@ std::vector<std::string> prepare_launcher(int ranks);
 // A rank that fails before it has started MPI calls this just before it exits with `status`, so that the job ends too.
 void end_job_before_mpi(int status);
 
+// Hides a batch job's nodes from the launchers of Open MPI that this process starts, unless the user has chosen otherwise.
+void ignore_allocation();
+
 // Open MPI spends most of its start on looking for network cards and other devices, which ranks of one host do not use.
 
 // Whether a launcher of Open MPI that this process starts is known to keep all ranks on this host. That is unknown if its

@@ -7,6 +7,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
+#include <string_view>
 #include <system_error>
 
 #include "core/process/subprocess.hpp"
@@ -43,6 +44,13 @@ void leave_interactive_step() {
   }
   // The shell's step holds the CPUs on which mpirun's daemons are to start.
   ::setenv("SLURM_OVERLAP", "1", 0);
+}
+
+bool is_on_only_node_of_job() {
+  const char* const nodes = std::getenv("SLURM_JOB_NUM_NODES");
+  // A heterogeneous job counts only the nodes of its first part.
+  if (nodes == nullptr || std::getenv("SLURM_HET_SIZE") != nullptr) return false;
+  return std::string_view(nodes) == "1" && std::getenv("SLURMD_NODENAME") != nullptr;
 }
 
 void shelter_mpi_daemons() {

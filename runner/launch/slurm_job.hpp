@@ -10,6 +10,9 @@ namespace prl {
 // them. Call it before threads start.
 void leave_interactive_step();
 
+// Whether this process runs on the only node of a Slurm job. The shell of salloc may run on a login node instead.
+bool is_on_only_node_of_job();
+
 // scancel and pre-emption send SIGTERM to mpirun's daemons on the other nodes, which would kill the ranks before the
 // run is saved. This makes mpirun start them through this program, unless the user has named a launch agent.
 void shelter_mpi_daemons();

@@ -13,6 +13,14 @@ from prl.launcher import one_host_environment
 
 LISTENING = "0A"
 TRAINING = ["train", *SMALL, *MPI.split(), *LONG_WAIT]
+JOB_ON_THIS_NODE = {
+    "SLURM_JOB_ID": "7",
+    "SLURM_JOBID": "7",
+    "SLURM_JOB_NUM_NODES": "1",
+    "SLURM_NODELIST": "localhost",
+    "SLURM_TASKS_PER_NODE": "2",
+    "SLURMD_NODENAME": "localhost",
+}
 
 
 @pytest.fixture(autouse=True)
@@ -44,7 +52,7 @@ def assert_only_loopback(program, ranks):
         assert "libprl_loopback" not in Path(f"/proc/{rank}/maps").read_text()
 
 
-@pytest.mark.parametrize("variables", [{}, {"OMPI_MCA_btl": "tcp,self"}])
+@pytest.mark.parametrize("variables", [{}, {"OMPI_MCA_btl": "tcp,self"}, JOB_ON_THIS_NODE])
 def test_ranks_and_the_launcher_that_prl_starts(tmp_path, variables):
     program = Program(TRAINING, tmp_path, environment=variables)
     assert_only_loopback(program, program.await_workers(2))

@@ -68,6 +68,10 @@ def variables_of_mpirun(tmp_path, variables, files):
     [
         ({"OMPI_MCA_pml": "ucx"}, {}, True),
         ({"SLURM_JOB_ID": "7"}, {}, False),
+        ({"SLURM_JOB_ID": "7", "SLURM_JOB_NUM_NODES": "1", "SLURMD_NODENAME": "n1"}, {}, True),
+        ({"SLURM_JOB_ID": "7", "SLURM_JOB_NUM_NODES": "2", "SLURMD_NODENAME": "n1"}, {}, False),
+        ({"SLURM_JOB_ID": "7", "SLURM_JOB_NUM_NODES": "1"}, {}, False),
+        ({"SLURM_JOB_ID": "7", "SLURM_JOB_NUM_NODES": "1", "SLURMD_NODENAME": "n1", "SLURM_HET_SIZE": "2"}, {}, False),
         ({"OMPI_MCA_orte_default_hostfile": "hosts"}, {}, False),
         ({}, {USER_FILE: "orte_default_dash_host = other"}, False),
         ({}, {"etc/openmpi-default-hostfile": "other slots=2"}, False),
