@@ -8,6 +8,7 @@ import os
 import re
 import sys
 import sysconfig
+import weakref
 from collections import deque
 from enum import Enum
 from functools import partial
@@ -19,6 +20,7 @@ _INSTALLED = (sysconfig.get_path("stdlib"), os.path.dirname(os.path.dirname(__fi
 # The objects of these types and modules show their whole value in repr().
 _PLAIN = (str, bytes, bytearray, int, float, complex, range, slice, type(None), Enum, PurePath)
 _PLAIN_MODULES = ("datetime", "decimal", "fractions", "gymnasium.spaces")
+_PLAIN_TYPES = ("torch.device", "torch.dtype")
 _ARRAY_MODULES = ("numpy", "pandas", "torch", "jax")
 
 
@@ -46,13 +48,15 @@ class Fingerprint:
 
     @staticmethod
     def has_fields(value: Any) -> bool:
-        """Whether the object is a record of settings or of the user's own class, and no environment."""
+        """Whether the object is a record of settings, a network's layer or of the user's own class, and no environment."""
         kind = type(value)
         if issubclass(kind, (*_PLAIN, tuple)) or hasattr(kind, "step"):
             return False
         file = getattr(sys.modules.get(kind.__module__), "__file__", None)
         is_own = kind.__module__ == "__main__" or (file is not None and not is_installed(file))
-        return is_own or hasattr(kind, "__dataclass_fields__") or kind.__name__.endswith(("Namespace", "Config"))
+        is_record = hasattr(kind, "__dataclass_fields__") or kind.__name__.endswith(("Namespace", "Config"))
+        is_layer = any(base.__module__ == "torch.nn.modules.module" for base in kind.__mro__)
+        return is_own or is_record or is_layer
 
     def _add(self, value: Any) -> None:
         if id(value) in self._ancestors:
@@ -70,6 +74,8 @@ class Fingerprint:
         kind = type(value)
         if issubclass(kind, _PLAIN) or kind.__module__.startswith(_PLAIN_MODULES):
             return repr(value), ()
+        if f"{kind.__module__}.{kind.__name__}" in _PLAIN_TYPES:
+            return repr(value), ()
         if issubclass(kind, type):
             return value.__qualname__, ()
         if kind is FunctionType:
@@ -77,6 +83,8 @@ class Fingerprint:
             if "<locals>" not in value.__qualname__:
                 return place, ()  # its closure may hold a decorator's cache
             return place, [value.__defaults__, *(cell.cell_contents for cell in value.__closure__ or ())]
+        if kind is weakref.ref:
+            return "", [value()]
         if kind is partial:
             return "", [value.func, value.args, value.keywords]
         if issubclass(kind, dict):
@@ -86,13 +94,16 @@ class Fingerprint:
         if issubclass(kind, (set, frozenset)):
             return "", sorted(Fingerprint(item).digest for item in value)
         if hasattr(kind, "__array__") and kind.__module__.startswith(_ARRAY_MODULES):
-            array = value.__array__()
+            # PyTorch gives no array of a tensor that has a gradient or is on a GPU.
+            array = (value.detach().cpu() if hasattr(kind, "detach") else value).__array__()
             if array.dtype.hasobject:
                 return "", array.tolist()
             return f"{array.dtype}{array.shape}{hashlib.sha256(array.tobytes()).hexdigest()}", ()
         if self.has_fields(value):
             slots = [getattr(value, name, None) for name in getattr(kind, "__slots__", ())]
-            return "", [getattr(value, "__dict__", None), slots]
+            fields = getattr(value, "__dict__", {})
+            # Unpickling may set the fields in another order.
+            return "", [[(name, fields[name]) for name in sorted(fields)], slots]
         if callable(value) and hasattr(value, "__name__"):
             return value.__name__, ()  # a compiled function, or a method
         self.is_complete = False

@@ -1,5 +1,6 @@
 """Runs train the task that the user has defined, and report its returns."""
 
+import importlib
 import sys
 import threading
 
@@ -64,6 +65,33 @@ def test_variables_that_the_caller_changed_take_effect_or_are_refused(monkeypatc
     with pytest.raises(prl.Error, match=r"wrapped_envs\.LOG") as refusal:
         mean_return(wrapped_envs.Waged)
     assert refusal.value.status == 2
+
+
+RIVALS = """
+import torch
+from wrapped_envs import Waged
+
+RIVAL = torch.nn.Sequential(torch.nn.Linear(1, 1), torch.nn.LSTM(1, 1))
+RIVAL.place = torch.device("cpu")
+
+class Rivalled(Waged):
+    def step(self, action):
+        observation, _, *rest = super().step(action)
+        return observation, RIVAL[0].bias.item(), *rest
+"""
+
+
+def test_a_network_that_the_caller_changed_takes_effect(tmp_path, monkeypatch):
+    pytest.importorskip("torch")
+    (tmp_path / "rivals.py").write_text(RIVALS)
+    monkeypatch.setenv("PRL_PROGRAM", str(PRL))
+    monkeypatch.syspath_prepend(tmp_path)
+    rivals = importlib.import_module("rivals")
+    monkeypatch.delitem(sys.modules, "rivals")
+    rivals.RIVAL[0].bias.data.fill_(5.0)
+    with monkeypatch.context() as imported:
+        imported.setitem(sys.modules, "rivals", rivals)
+        assert mean_return(rivals.Rivalled) == 4 * 5
 
 
 def test_a_constant_of_an_installed_environment_that_the_caller_changed_takes_effect(monkeypatch):
