@@ -202,7 +202,8 @@ int train_in_rounds(const TrainRequest& request, const std::string& actor_place)
     warn_if_no_episode_ends(configuration, result, true, outputs);
     warn_of_missing_actors(configuration, result, outputs);
     if (result.updates == 0 && !result.interrupted) {
-      outputs.warn("the run made no update: give more --steps, or lower --learning-starts");
+      const std::string longer = configuration.checkpoint.stop_after > 0 ? "a later --stop-after" : "more --steps";
+      outputs.warn("the run made no update: give " + longer + ", or lower --learning-starts");
     }
     const std::string error = why_failed(configuration, environment, result);
     outputs.finish(result, rounds, error);
