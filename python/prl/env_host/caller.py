@@ -24,7 +24,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from prl.env_host import script_names
+from prl.env_host import network_state, script_names
 from prl.env_host.errors import ContractError
 from prl.env_host.fingerprint import Fingerprint, is_installed
 
@@ -117,19 +117,25 @@ def write(environment: str, path: str) -> None:
 
             specs[name] = _digest_of_spec(spec), by_value.dumps(dataclasses.replace(spec, entry_point=maker))
     modules: dict[str, dict[str, tuple[bytes, bytes | None, bool]]] = {}
+    networks: dict[str, dict[str, dict[tuple[int, str], network_state.NetworkState]]] = {}
     for file, module in _shared_modules():
         # The workers import the running script only if the environment's name leads to it.
         if module is sys.modules["__main__"] and Path(file).stem not in environment:
             continue
         modules[file] = {}
+        networks[file] = {}
         for name, value in _shared_variables(module).items():
             fingerprint = Fingerprint(value)
             data = _pickled(value) if fingerprint.is_complete else None
             modules[file][name] = fingerprint.digest, data, fingerprint.has_run
+            for key, network in fingerprint.networks.items():
+                with contextlib.suppress(ValueError):  # a lazy layer that has not run has no weights yet
+                    state = network_state.state_of(network)
+                    networks[file].setdefault(name, {})[key] = state
     folders = [os.path.abspath(folder) for folder in sys.path]
     written = {"env": environment, "modules": modules, "specs": specs, "path": folders, "python": sys.version_info[:2]}
     with open(path, "wb") as output:
-        pickle.dump(written, output, 4)
+        pickle.dump(written | {"networks": networks}, output, 4)
 
 
 @functools.cache
@@ -173,6 +179,8 @@ def _assign(module: ModuleType, name: str, value: Any) -> None:
     elif same_type and isinstance(old, (dict, set)):
         old.clear()
         old.update(value)
+    elif same_type and network_state.is_network(old):
+        vars(old).update(network_state.settings_of(value))
     elif same_type and hasattr(old, "__dict__") and not callable(old) and Fingerprint.has_fields(old):
         vars(old).clear()
         vars(old).update(vars(value))
@@ -197,6 +205,20 @@ def _differences(file: str, module: ModuleType) -> dict[str, bytes | None]:
     return differences
 
 
+def _restore_networks(file: str, module: ModuleType) -> None:
+    own = _variables(module)
+    for name, states in _read()["networks"][file].items():
+        networks = Fingerprint(own.get(name)).networks
+        for key in states.keys() & networks.keys():
+            try:
+                network_state.restore(networks[key], states[key])
+            except RuntimeError as error:
+                raise ContractError(
+                    f"the network in {module.__name__}.{name} differs from that of a new import, and cannot be sent to "
+                    f"the workers ({' '.join(str(error).split())}): build and load it in the module or in a factory"
+                ) from error
+
+
 def _adopt_imported() -> None:
     modules = [one for one in _shared_modules() if one[0] in _read()["modules"] and one[1] not in _adopted]
     _adopted.extend(module for _, module in modules)
@@ -212,6 +234,8 @@ def _adopt_imported() -> None:
                 f"{module.__name__}.{min(names)} has another value in your program than after a new import, and cannot "
                 "be sent to the workers: pass it in env_arg, or set it in the module or in a factory"
             )
+    for file, module in modules:
+        _restore_networks(file, module)
     for name, (digest, data) in _read()["specs"].items():
         if name in _registry() and _digest_of_spec(_registry()[name]) != digest:
             with contextlib.suppress(Exception):

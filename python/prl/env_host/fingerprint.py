@@ -8,7 +8,6 @@ import os
 import re
 import sys
 import sysconfig
-import weakref
 from collections import deque
 from enum import Enum
 from functools import partial
@@ -16,11 +15,12 @@ from pathlib import PurePath
 from types import FunctionType
 from typing import Any
 
+from prl.env_host.network_state import is_network, settings_of
+
 _INSTALLED = (sysconfig.get_path("stdlib"), os.path.dirname(os.path.dirname(__file__)))
 # The objects of these types and modules show their whole value in repr().
 _PLAIN = (str, bytes, bytearray, int, float, complex, range, slice, type(None), Enum, PurePath)
 _PLAIN_MODULES = ("datetime", "decimal", "fractions", "gymnasium.spaces")
-_PLAIN_TYPES = ("torch.device", "torch.dtype")
 _ARRAY_MODULES = ("numpy", "pandas", "torch", "jax")
 
 
@@ -32,11 +32,14 @@ class Fingerprint:
     """`digest` is the same for equal values. Of a library's object, such as a generator, it covers only the type.
 
     `is_complete` says that the value contains no such object, and `has_run` that it contains an environment or a log.
+    The digest omits the weights of PyTorch's networks. `networks` has those, under keys that equal values share.
     """
 
     def __init__(self, value: Any) -> None:
         self.is_complete = True
         self.has_run = False
+        self.networks: dict[tuple[int, str], Any] = {}
+        self._visited = 0
         self._hash = hashlib.sha256()
         self._ancestors: set[int] = set()
         try:
@@ -48,20 +51,19 @@ class Fingerprint:
 
     @staticmethod
     def has_fields(value: Any) -> bool:
-        """Whether the object is a record of settings, a network's layer or of the user's own class, and no environment."""
+        """Whether the object is a record of settings or of the user's own class, and no environment."""
         kind = type(value)
         if issubclass(kind, (*_PLAIN, tuple)) or hasattr(kind, "step"):
             return False
         file = getattr(sys.modules.get(kind.__module__), "__file__", None)
         is_own = kind.__module__ == "__main__" or (file is not None and not is_installed(file))
-        is_record = hasattr(kind, "__dataclass_fields__") or kind.__name__.endswith(("Namespace", "Config"))
-        is_layer = any(base.__module__ == "torch.nn.modules.module" for base in kind.__mro__)
-        return is_own or is_record or is_layer
+        return is_own or hasattr(kind, "__dataclass_fields__") or kind.__name__.endswith(("Namespace", "Config"))
 
     def _add(self, value: Any) -> None:
         if id(value) in self._ancestors:
             return
         self._ancestors.add(id(value))
+        self._visited += 1
         text, parts = self._split(value)
         self._hash.update(f"{type(value).__name__}({text}".encode(errors="backslashreplace"))
         for part in parts:
@@ -74,8 +76,6 @@ class Fingerprint:
         kind = type(value)
         if issubclass(kind, _PLAIN) or kind.__module__.startswith(_PLAIN_MODULES):
             return repr(value), ()
-        if f"{kind.__module__}.{kind.__name__}" in _PLAIN_TYPES:
-            return repr(value), ()
         if issubclass(kind, type):
             return value.__qualname__, ()
         if kind is FunctionType:
@@ -83,8 +83,6 @@ class Fingerprint:
             if "<locals>" not in value.__qualname__:
                 return place, ()  # its closure may hold a decorator's cache
             return place, [value.__defaults__, *(cell.cell_contents for cell in value.__closure__ or ())]
-        if kind is weakref.ref:
-            return "", [value()]
         if kind is partial:
             return "", [value.func, value.args, value.keywords]
         if issubclass(kind, dict):
@@ -94,19 +92,22 @@ class Fingerprint:
         if issubclass(kind, (set, frozenset)):
             return "", sorted(Fingerprint(item).digest for item in value)
         if hasattr(kind, "__array__") and kind.__module__.startswith(_ARRAY_MODULES):
-            # PyTorch gives no array of a tensor that has a gradient or is on a GPU.
-            array = (value.detach().cpu() if hasattr(kind, "detach") else value).__array__()
+            array = value.__array__()
             if array.dtype.hasobject:
                 return "", array.tolist()
             return f"{array.dtype}{array.shape}{hashlib.sha256(array.tobytes()).hexdigest()}", ()
+        if is_network(value):
+            self.networks[self._visited, ""] = value
+            return "", [settings_of(value)] if self.has_fields(value) else ()
         if self.has_fields(value):
             slots = [getattr(value, name, None) for name in getattr(kind, "__slots__", ())]
-            fields = getattr(value, "__dict__", {})
-            # Unpickling may set the fields in another order.
-            return "", [[(name, fields[name]) for name in sorted(fields)], slots]
+            return "", [getattr(value, "__dict__", None), slots]
         if callable(value) and hasattr(value, "__name__"):
             return value.__name__, ()  # a compiled function, or a method
         self.is_complete = False
         if hasattr(kind, "step") or (issubclass(kind, io.IOBase) and (value.closed or value.writable())):
             self.has_run = True
+        # A library's agent holds its networks as fields.
+        fields = getattr(value, "__dict__", {})
+        self.networks.update({(self._visited, name): field for name, field in fields.items() if is_network(field)})
         return "", ()

@@ -71,27 +71,34 @@ RIVALS = """
 import torch
 from wrapped_envs import Waged
 
-RIVAL = torch.nn.Sequential(torch.nn.Linear(1, 1), torch.nn.LSTM(1, 1))
-RIVAL.place = torch.device("cpu")
+class Rival(torch.nn.Linear):
+    def step(self):
+        return self.bias.item() + self.training
+
+RIVAL = Rival(1, 1, dtype=torch.bfloat16)
+MEMORY = torch.nn.LSTM(1, 1)
 
 class Rivalled(Waged):
-    def step(self, action):
+    def step(self, action, rival=RIVAL):
         observation, _, *rest = super().step(action)
-        return observation, RIVAL[0].bias.item(), *rest
+        return observation, rival.step(), *rest
 """
 
 
-def test_a_network_that_the_caller_changed_takes_effect(tmp_path, monkeypatch):
-    pytest.importorskip("torch")
+def test_a_network_that_the_caller_changed_takes_effect_or_is_refused(tmp_path, monkeypatch):
+    torch = pytest.importorskip("torch")
     (tmp_path / "rivals.py").write_text(RIVALS)
     monkeypatch.setenv("PRL_PROGRAM", str(PRL))
     monkeypatch.syspath_prepend(tmp_path)
     rivals = importlib.import_module("rivals")
-    monkeypatch.delitem(sys.modules, "rivals")
-    rivals.RIVAL[0].bias.data.fill_(5.0)
-    with monkeypatch.context() as imported:
-        imported.setitem(sys.modules, "rivals", rivals)
+    try:
+        rivals.RIVAL.eval().bias.data.fill_(5.0)
         assert mean_return(rivals.Rivalled) == 4 * 5
+        rivals.MEMORY = torch.nn.LSTM(1, 2)
+        with pytest.raises(prl.Error, match=r"rivals\.MEMORY"):
+            mean_return(rivals.Rivalled)
+    finally:
+        del sys.modules["rivals"]
 
 
 def test_a_constant_of_an_installed_environment_that_the_caller_changed_takes_effect(monkeypatch):
