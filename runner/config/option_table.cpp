@@ -784,8 +784,8 @@ void add_environment_options(OptionList& options, EnvironmentOptions& environmen
               "whether a factory's worker_index, rank or idx counts the training's instances from 0 or from 1 [1]")
       .range(0, 1);
   add_resumed("--evaluation-envs", value_of(environment.evaluation_envs),
-              fmt::format("how many instances of a Python environment an evaluation makes, as --envs says for the "
-                          "training [{}]",
+              fmt::format("how many instances of a Python environment each evaluation thread makes, as --envs says "
+                          "for the training [{}]",
                           kEvaluationBatch));
 
   const bool has_module = !module.name.empty();
