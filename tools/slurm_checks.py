@@ -128,7 +128,7 @@ def test_a_job_of_one_node_keeps_its_launcher_on_loopback() -> None:
     watch = "while [ ! -e run.json ]; do ss -Hltnp | grep -E 'mpirun|prl' >>sockets; sleep 0.1; done"
     shell(f"sbatch --wait -N1 -n2 --wrap {shlex.quote(f'{train} & {watch}')}")
     addresses = {line.split()[3].rpartition(":")[0] for line in Path("sockets").read_text().splitlines()}
-    assert addresses == {"127.0.0.1"}
+    assert addresses - {"[::1]"} == {"127.0.0.1"}
     assert read("run.json")["parameters_digest"] == serial_digest(training)
 
 
