@@ -133,9 +133,16 @@ def write(environment: str, path: str) -> None:
                     state = network_state.state_of(network)
                     networks[file].setdefault(name, {})[key] = state
     folders = [os.path.abspath(folder) for folder in sys.path]
-    written = {"env": environment, "modules": modules, "specs": specs, "path": folders, "python": sys.version_info[:2]}
+    written = {
+        "env": environment,
+        "modules": modules,
+        "networks": networks,
+        "specs": specs,
+        "path": folders,
+        "python": sys.version_info[:2],
+    }
     with open(path, "wb") as output:
-        pickle.dump(written | {"networks": networks}, output, 4)
+        pickle.dump(written, output, 4)
 
 
 @functools.cache

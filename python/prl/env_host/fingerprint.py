@@ -15,7 +15,7 @@ from pathlib import PurePath
 from types import FunctionType
 from typing import Any
 
-from prl.env_host.network_state import is_network, settings_of
+from prl.env_host.network_state import as_network, hooks_of, is_network, settings_of
 
 _INSTALLED = (sysconfig.get_path("stdlib"), os.path.dirname(os.path.dirname(__file__)))
 # The objects of these types and modules show their whole value in repr().
@@ -91,6 +91,9 @@ class Fingerprint:
             return "", value
         if issubclass(kind, (set, frozenset)):
             return "", sorted(Fingerprint(item).digest for item in value)
+        if (network := as_network(value)) is not None:
+            self.networks[self._visited, ""] = network
+            return f"{value.dtype}{value.shape}", ()
         if hasattr(kind, "__array__") and kind.__module__.startswith(_ARRAY_MODULES):
             array = value.__array__()
             if array.dtype.hasobject:
@@ -98,7 +101,7 @@ class Fingerprint:
             return f"{array.dtype}{array.shape}{hashlib.sha256(array.tobytes()).hexdigest()}", ()
         if is_network(value):
             self.networks[self._visited, ""] = value
-            return "", [settings_of(value)] if self.has_fields(value) else ()
+            return str(hooks_of(value)), [settings_of(value)] if self.has_fields(value) else ()
         if self.has_fields(value):
             slots = [getattr(value, name, None) for name in getattr(kind, "__slots__", ())]
             return "", [getattr(value, "__dict__", None), slots]

@@ -20,6 +20,22 @@ class NetworkState(NamedTuple):
     learned: dict[str, bool]
 
 
+def as_network(value: Any) -> Any:
+    """A network that shares the memory of a tensor that is being learned, or None for any other value."""
+    torch = sys.modules.get("torch")
+    if torch is None or not issubclass(type(value), torch.Tensor) or not (value.requires_grad and value.is_leaf):
+        return None
+    return torch.nn.ParameterList([value])
+
+
+def hooks_of(network: Any) -> int:
+    """The number of hooks that can change the network's outputs. A lazy layer drops its own at the first call."""
+    return sum(
+        len(layer._forward_hooks) + len(layer._forward_pre_hooks) - hasattr(layer, "_initialize_hook")
+        for layer in network.modules()
+    )
+
+
 def is_network(value: Any) -> bool:
     module_class = getattr(sys.modules.get("torch.nn"), "Module", None)
     return module_class is not None and issubclass(type(value), module_class)

@@ -12,6 +12,8 @@ from program import PRL, expect_usage_error, run, train
 from workloads import evaluated, training_words
 
 import prl
+from prl.env_host import network_state
+from prl.env_host.fingerprint import Fingerprint
 
 pytestmark = pytest.mark.preloaded("gymnasium")
 
@@ -77,11 +79,12 @@ class Rival(torch.nn.Linear):
 
 RIVAL = Rival(1, 1, dtype=torch.bfloat16)
 MEMORY = torch.nn.LSTM(1, 1)
+BONUS = torch.zeros(1, requires_grad=True)
 
 class Rivalled(Waged):
     def step(self, action, rival=RIVAL):
         observation, _, *rest = super().step(action)
-        return observation, rival.step(), *rest
+        return observation, rival.step() + BONUS.item(), *rest
 """
 
 
@@ -93,12 +96,35 @@ def test_a_network_that_the_caller_changed_takes_effect_or_is_refused(tmp_path, 
     rivals = importlib.import_module("rivals")
     try:
         rivals.RIVAL.eval().bias.data.fill_(5.0)
-        assert mean_return(rivals.Rivalled) == 4 * 5
+        rivals.BONUS.data.fill_(2.0)
+        assert mean_return(rivals.Rivalled) == 4 * (5 + 2)
         rivals.MEMORY = torch.nn.LSTM(1, 2)
         with pytest.raises(prl.Error, match=r"rivals\.MEMORY"):
             mean_return(rivals.Rivalled)
     finally:
         del sys.modules["rivals"]
+
+
+def test_a_network_that_is_too_large_to_send_must_be_equal(monkeypatch):
+    torch = pytest.importorskip("torch")
+    monkeypatch.setattr(network_state, "MOST_BYTES", 4)
+    network = torch.nn.Linear(2, 1, dtype=torch.bfloat16)
+    state = network_state.state_of(network.eval())
+    network_state.restore(network.train(), state)
+    assert not network.training
+    network.bias.data += 1
+    with pytest.raises(RuntimeError):
+        network_state.restore(network, state)
+
+
+def test_a_hook_changes_a_networks_fingerprint_and_a_lazy_layers_first_call_does_not():
+    torch = pytest.importorskip("torch")
+    network = torch.nn.Sequential(torch.nn.LazyLinear(1))
+    before = Fingerprint(network).digest
+    network(torch.ones(2))
+    assert Fingerprint(network).digest == before
+    network[0].register_forward_hook(print)
+    assert Fingerprint(network).digest != before
 
 
 def test_a_constant_of_an_installed_environment_that_the_caller_changed_takes_effect(monkeypatch):
