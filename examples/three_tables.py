@@ -93,9 +93,12 @@ def measure_convergence(prl: Path, folder: Path, seeds: int) -> None:
     for seed in range(1, seeds + 1):
         for name, (_, workers, _, _) in REPORTED_CONVERGENCE.items():
             trainings.append((name, seed, f"{learning} --final-episodes 200 --envs {workers}"))
-    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        # After Ctrl-C or a failure, map() cancels the trainings that have not begun.
+    pool = ThreadPoolExecutor(len(os.sched_getaffinity(0)))
+    try:
         list(pool.map(lambda training: train(prl, folder, *training), trainings))
+    finally:
+        # map() itself cancels nothing if Ctrl-C comes while it is still filling the queue.
+        pool.shutdown(cancel_futures=True)
 
 
 def speedup(folder: Path, name: str) -> float:
