@@ -1,8 +1,9 @@
 """The digests of the parameters with which the quick profile's runs and the stopwatch's must end (docs/reproducing.md).
 
 A synchronous or pipelined run is bitwise identical to one serial run. expected_digests.json has the options of each
-such serial run with its digest, so all modes of a task are held to the same few entries. Only all-reduce is known to
-keep the serial result. Every other synchronisation method has entries of its own, as have workers in round-robin order.
+such serial run with its digest, so all modes of a task are held to the same few entries. Only all-reduce without a codec is
+known to keep the serial result. Every other synchronisation method has entries of its own, as have workers in
+round-robin order.
 """
 
 from __future__ import annotations
@@ -58,6 +59,8 @@ def serial_equivalent(arguments: Sequence[str]) -> str:
     if options.get("shards") == "1":
         del options["shards"]
     agreement = options.pop("agreement", "none")
+    if options.get("codec", "none") != "none":
+        return ""
     if agreement == "all-reduce":
         options["shards"] = options["workers"]
     elif agreement != "none":
@@ -100,7 +103,7 @@ def this_platform(build: Build) -> Platform:
     return {
         "MuJoCo": system | _versions(sys.executable, "mujoco", "gymnasium"),
         "Python environments": system | _versions(interpreter(""), "gymnasium", "numpy"),
-        "Box2D": system | _versions(interpreter(""), "gymnasium", "numpy", "Box2D"),
+        "Box2D": system | _versions(interpreter(""), "gymnasium", "numpy", "Box2D", "box2d-py"),
     }
 
 
