@@ -1,4 +1,4 @@
-"""Each architecture's return over its number of workers, and over the bytes that it sends."""
+"""Each architecture's return over its number of workers, and beside the bytes that it sends."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ from matplotlib.axes import Axes
 
 from prl.records import Record
 from prl.report.estimates.measured import Measured
-from prl.report.figures.canvas import Canvas, new_canvas
-from prl.report.figures.drawing import BLACK, GREY, OTHER_COLOURS, PALETTE
+from prl.report.figures.canvas import Canvas, new_canvas, plain_ticks
+from prl.report.figures.drawing import BLACK, BLUE, GREY, ORANGE, OTHER_COLOURS, PALETTE
 from prl.report.results import StudyResults
 from prl.report.tables import Table, number_in
 from prl.study.kinds import COUNT, measures
@@ -51,18 +51,15 @@ def _lines(study: StudyResults, table: Table, column: str) -> Lines:
     return lines
 
 
-def _write_labels(axes: Axes, lines: Lines, colours: Mapping[str, str]) -> dict[str, float]:
-    """Names each line in the right margin, and moves names apart that would overlap. Returns their heights."""
+def _write_labels(axes: Axes, lines: Lines, colours: Mapping[str, str]) -> None:
+    """Names each line in the right margin, and moves names apart that would overlap."""
     bottom, top = axes.get_ylim()
     ends = {label: (points[max(points)].value - bottom) / (top - bottom) for label, points in lines.items()}
     gap = min(_LABEL_GAP, 1 / len(ends))
     height = -gap
-    heights = {}
     for rank, label in enumerate(sorted(ends, key=ends.__getitem__), 1):
         height = min(max(ends[label], height + gap), 1 - gap * (len(ends) - rank))
         axes.text(1.01, height, label, color=colours[label], va="center", fontsize=9, transform=axes.transAxes)
-        heights[label] = height
-    return heights
 
 
 def _draw_serial(axes: Axes, serial: Measured) -> None:
@@ -107,31 +104,41 @@ def returns_figure(study: StudyResults, tables: Mapping[str, str], column: str, 
 
 
 def bytes_figure(study: StudyResults, tables: Sequence[str], workers: int) -> Canvas | None:
-    """A point for each row of the tables that has so many workers and shows its bytes."""
+    """The return beside the bytes, for each row of the tables that has so many workers and shows its bytes.
+
+    Many architectures send nearly equal bytes, so each gets a row of its own, where no other can hide it.
+    """
     returns: Lines = {}
     sent: Lines = {}
     for name in tables:
         if isinstance(table := study.item(name), Table):
             returns |= _lines(study, table, "final return")
             sent |= _lines(study, table, "bytes per step")
-    shown = {label: {workers: returns[label][workers]} for label in sent if workers in sent[label]}
-    if not shown:
+    bytes_of = {label: points[workers].value for label, points in sent.items() if workers in points}
+    if not bytes_of:
         return None
-    serial = {label: points for label, points in returns.items() if max(points) == 1}
-    canvas = new_canvas((9, 5.6))
-    axes = canvas.panels[0]
-    colours = dict(zip(shown, cycle((*PALETTE, *OTHER_COLOURS)))) | dict.fromkeys(serial, BLACK)
-    for points in serial.values():
-        _draw_serial(axes, points[1])
-    for label, points in shown.items():
-        point, place, colour = points[workers], sent[label][workers].value, colours[label]
+    labels = sorted(bytes_of, key=bytes_of.__getitem__)
+    canvas = new_canvas((9, 1.3 + 0.26 * len(labels)), ncols=2, sharey=True, width_ratios=(3, 2))
+    return_axes, bytes_axes = canvas.panels
+    for label, points in returns.items():
+        if max(points) == 1:
+            return_axes.axvline(points[1].value, color=BLACK, linewidth=1, linestyle="--", label=label, zorder=1)
+            return_axes.axvspan(points[1].low, points[1].high, color=BLACK, alpha=0.06, linewidth=0)
+    for row, label in enumerate(labels):
+        point = returns[label][workers]
         divides_learning = divided_work(study, {"cell": point.subject}) == _DIVIDES_LEARNING
-        axes.vlines(place, point.low, point.high, color=colour, linewidth=1)
-        axes.plot(place, point.value, "o", color=colour, markerfacecolor=colour if divides_learning else "white")
-    axes.set(xscale="log", xlabel=f"bytes that {workers} workers send for each step", ylabel="final return")
-    heights = _write_labels(axes, shown | serial, colours)
-    for label, points in shown.items():
-        leader = {"arrowstyle": "-", "color": colours[label], "linewidth": 0.6, "linestyle": ":", "shrinkB": 5}
-        place_and_return = (sent[label][workers].value, points[workers].value)
-        axes.annotate("", place_and_return, (1.005, heights[label]), textcoords="axes fraction", arrowprops=leader)
+        colour = BLUE if divides_learning else ORANGE
+        marker = "o" if divides_learning else "s"
+        kind = "workers divide rollouts and learning" if divides_learning else "workers divide only the rollouts"
+        return_axes.hlines(row, point.low, point.high, color=colour, linewidth=1.2)
+        return_axes.plot(point.value, row, marker, color=colour, label=kind)
+        bytes_axes.plot(bytes_of[label], row, marker, color=colour)
+    return_axes.set_yticks(range(len(labels)), labels)
+    return_axes.invert_yaxis()
+    return_axes.set_xlabel("final return")
+    return_axes.xaxis.set_major_formatter("{x:,.10g}")
+    bytes_axes.set(xscale="log", xlabel="bytes sent per environment step")
+    bytes_axes.tick_params(left=False)
+    plain_ticks(bytes_axes.xaxis)
+    canvas.legend()
     return canvas

@@ -145,4 +145,10 @@ def test_the_figure_has_a_line_for_each_row_of_an_edited_table(rows, tmp_path, m
     assert len({text.get_color() for text in names.values()}) == len(names)
     heights = sorted(text.get_position()[1] for text in names.values())
     assert min(np.diff(heights)) > 0.05
-    assert set(labels) < {text.get_text() for text in drawings[1].axes[0].texts}
+    returns, sent = drawings[1].axes
+    names = [text.get_text() for text in returns.get_yticklabels()]
+    assert set(labels) < set(names)
+    points = [tuple(mark.get_xydata()[0]) for mark in sent.lines]
+    assert points == sorted(points)
+    assert [row for _, row in points] == list(range(len(names)))
+    assert points[names.index("all-reduce")][0] > 50 * points[names.index("parameter averaging")][0]
