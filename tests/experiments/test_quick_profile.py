@@ -233,6 +233,12 @@ def test_a_platform_excuses_other_digests_but_not_modes_that_disagree(measured, 
     assert [mismatch.digest for mismatch in check_digests(records).differing] == ["4567"]
 
 
+def test_a_stored_run_with_a_codec_can_be_trained_again():
+    options = next(options for options in STORED["digests"] if "--codec" in options)
+    rounded = f"{options} --workers 2 --steps 4096 --final-episodes 0"
+    assert digest_of_run(PRL, rounded) != digest_of_run(PRL, re.sub(r"--codec \S+", "", rounded))
+
+
 def test_a_synchronisation_method_that_python_does_not_know_has_a_digest_of_its_own():
     serial = next(
         options for options in STORED["digests"] if "--agreement" not in options and "--order" not in options
