@@ -112,7 +112,7 @@ cmake_options = $(own_torch) $(CMAKE_ARGS)
 lacks_torch :=
 needs_no_torch :=
 ifeq (quick,$(PROFILE))
-  reference := results/machines/amd-epyc-avx-512-2-cores.tar.xz
+  reference := results/machines/amd-epyc-avx2-2-cores.tar.xz
   needs_no_torch := $(if $(filter-out reproduce prl plots difference,$(MAKECMDGOALS)),,1)
 endif
 ifeq (bench-programs,$(MAKECMDGOALS))

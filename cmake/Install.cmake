@@ -22,7 +22,7 @@ if(SKBUILD)
   # The study `workers` times this network.
   install(FILES examples/my_net.py DESTINATION lib/examples)
   # The quick profile's page shows this run's timings beside the user's.
-  install(FILES results/machines/amd-epyc-avx-512-2-cores.tar.xz DESTINATION lib/results/machines)
+  install(FILES results/machines/amd-epyc-avx2-2-cores.tar.xz DESTINATION lib/results/machines)
   install(FILES requirements.txt requirements-ray.txt DESTINATION lib)
   install(FILES benchmarks/loops/codecs.hpp DESTINATION lib/benchmarks/loops)
   install(FILES benchmarks/micro/codecs.cpp DESTINATION lib/benchmarks/micro)

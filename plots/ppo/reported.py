@@ -150,8 +150,8 @@ def communication_table(study: StudyResults) -> Table:
         ("weights", "weights", weights, "torch-ray"),
         ("trajectories", "trajectories", trajectories, "torch-ray"),
         ("together", "transfer", together, "torch-ray"),
-        ("weights, by ray.put", "weights", weights, "torch-ray-put"),
-        ("trajectories, as lists", "trajectories", trajectories, "torch-ray-lists"),
+        ("alternative: weights by ray.put", "weights", weights, "torch-ray-put"),
+        ("alternative: trajectories as lists", "trajectories", trajectories, "torch-ray-lists"),
     ]
     rows = []
     for label, comparison, reported, program in transfers:

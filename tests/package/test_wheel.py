@@ -156,7 +156,7 @@ def test_it_plans_the_quick_profile_and_has_its_digests_and_its_reference(call, 
     assert "workers.grid_sac-serial" in call("prl", "reproduce", "--profile", "quick", "--dry-run").stdout
     (suite,) = installed.parent.glob("lib/*/site-packages/prl/_native/lib")
     call("python", "-c", "from prl.study.running.expected_digests import FILE; assert FILE.is_file()")
-    call("prl", "report", str(suite / "results/machines/amd-epyc-avx-512-2-cores.tar.xz"), "--output", "quick")
+    call("prl", "report", str(suite / "results/machines/amd-epyc-avx2-2-cores.tar.xz"), "--output", "quick")
 
 
 def test_it_runs_a_study_of_the_user(call, tmp_path):

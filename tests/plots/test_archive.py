@@ -8,8 +8,10 @@ from prl.study.running.freshness import RecordError
 
 def test_the_reference_opens_whole(reference):
     records = reference.records
-    measured = {study.name for study in reference.measured}
-    planned = [run for run in records.plan["runs"] if records.study_of(run["cell"]) in measured]
+    # The plan also has the groups that run only on request.
+    groups = {name: (cell["study"], cell["group"]) for name, cell in records.plan["cells"].items()}
+    measured = {groups[name] for name, runs in records.runs.items() if runs}
+    planned = [run for run in records.plan["runs"] if groups[run["cell"]] in measured]
     assert sum(map(len, records.runs.values())) == len(planned) > 0
 
 

@@ -45,21 +45,28 @@ def test_each_estimate_keeps_its_value_and_interval(archive):
     assert [name for name in released if name not in today and name.partition(".")[0] not in retired] == []
 
 
-def test_the_stored_default_run_keeps_the_estimates_of_its_retired_studies(reference):
-    retired = [study for study in reference.studies.values() if study.is_retired]
-    assert {study.name for study in retired} == {"whole_training", "real_workloads", "simulated_scaling"}
+@pytest.fixture(scope="module")
+def released_run():
+    with opened(STORED / "bf64acce/default.tar.xz") as results:
+        yield results
+
+
+def test_a_released_run_keeps_the_estimates_of_its_retired_studies(released_run):
+    retired = [study for study in released_run.studies.values() if study.is_retired]
+    assert {study.name for study in retired} == {"simulated_scaling"}
     assert all(study.carried_over and not study.lost_comparisons for study in retired)
-    moved = reference.by_id("learning_at_scale.tuning_speedup:tuning-best/tuning-preset")
-    assert moved.value == reference.earlier["whole_training.tuning_speedup:tuning-best/tuning-preset"]["value"]
+    moved = released_run.by_id("learning_at_scale.tuning_speedup:tuning-best/tuning-preset")
+    assert moved.value == released_run.earlier["whole_training.tuning_speedup:tuning-best/tuning-preset"]["value"]
 
 
-def test_actors_that_once_needed_their_own_sizes_fail_no_check(reference):
-    assert not reference.by_id("workers.speedup:grid_cheetah-asynchronous-2/grid_cheetah-serial").faults
-    assert not reference.by_id("schedules.asynchronous_steps:convergence-free-large/convergence-lock-step-even").faults
+def test_actors_that_once_needed_their_own_sizes_fail_no_check(released_run):
+    assert not released_run.by_id("workers.speedup:grid_cheetah-asynchronous-2/grid_cheetah-serial").faults
+    steps = released_run.by_id("schedules.asynchronous_steps:convergence-free-large/convergence-lock-step-even")
+    assert not steps.faults
 
 
-def test_each_actors_rollout_was_a_batch_until_records_had_a_least_share(reference):
-    configuration = reference.studies["schedules"].runs("learning-stable-free-running")[0]["configuration"]
+def test_each_actors_rollout_was_a_batch_until_records_had_a_least_share(released_run):
+    configuration = released_run.studies["schedules"].runs("learning-stable-free-running")[0]["configuration"]
     assert migrate.batches_per_round(configuration) == 4
     assert migrate.batches_per_round(configuration | {"min_share": 0.125}) == 1
 

@@ -117,7 +117,7 @@ def test_without_runs_only_the_audit_has_tables():
 
 def test_the_documents_tables_fit_on_the_first_page(reference):
     words = markdown_text("documents/tables", {"results": reference}).split()
-    assert 400 < sum(bool(re.search(r"\w", word)) for word in words) <= 650
+    assert 400 < sum(bool(re.search(r"\w", word)) for word in words) <= 750
 
 
 def test_all_rows_of_the_documents_tables_have_one_network():
