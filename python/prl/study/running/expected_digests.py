@@ -1,8 +1,8 @@
 """The digests of the parameters with which the quick profile's runs and the stopwatch's must end (docs/reproducing.md).
 
 A synchronous or pipelined run is bitwise identical to one serial run. expected_digests.json has the options of each
-such serial run with its digest, so all modes of a task are held to the same few entries. Only all-reduce without a codec is
-known to keep the serial result. Every other synchronisation method has entries of its own, as have workers in
+such serial run with its digest, so all modes of a task are held to the same few entries. Only all-reduce without a
+codec is known to keep the serial result. Every other synchronisation method has entries of its own, as have workers in
 round-robin order.
 """
 
