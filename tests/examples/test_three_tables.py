@@ -3,6 +3,7 @@
 import importlib.util
 import subprocess
 import sys
+import threading
 from statistics import median
 
 import pytest
@@ -73,6 +74,29 @@ def test_ctrl_c_starts_no_further_training(tmp_path):
     ended = subprocess.run(command, capture_output=True, env={"TMPDIR": tmp_path}, start_new_session=True)
     assert ended.returncode == 130
     assert len((tmp_path / "calls").read_text()) < 1000
+
+
+def test_ctrl_c_while_the_queue_fills_cancels_it(tmp_path, monkeypatch):
+    closed = threading.Event()
+    queued, started = [], []
+
+    class InterruptedPool(script.ThreadPoolExecutor):
+        def submit(self, *job):
+            if len(queued) == 10:
+                raise KeyboardInterrupt
+            queued.append(super().submit(*job))
+            return queued[-1]
+
+        def shutdown(self, wait=True, *, cancel_futures=False):
+            super().shutdown(wait=False, cancel_futures=cancel_futures)
+            closed.set()
+            super().shutdown(wait=wait)
+
+    monkeypatch.setattr(script, "ThreadPoolExecutor", lambda _: InterruptedPool(1))
+    monkeypatch.setattr(script, "train", lambda *_: started.append(closed.wait()))
+    with pytest.raises(KeyboardInterrupt):
+        script.measure_convergence(PRL, tmp_path, seeds=20)
+    assert len(started) <= 1
 
 
 def test_a_folder_without_complete_records_is_named(tmp_path):
