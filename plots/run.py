@@ -49,10 +49,10 @@ def cores_and_cpu(records: RecordSet) -> str:
 
 
 def versions(records: RecordSet) -> dict[str, str]:
-    """Of the build and of its libraries."""
+    """Of the build, of its libraries and of Python."""
     build = dict(records.plan["build"])
     libraries = build.pop("libraries", {})
-    entries = [*sorted(build.items()), *sorted(libraries.items())]
+    entries = [*sorted(build.items()), *sorted(libraries.items()), ("python", records.plan.get("python"))]
     return {name.replace("_", " "): str(value) for name, value in entries if value}
 
 

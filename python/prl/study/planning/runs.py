@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import platform
 import shlex
 import shutil
 from collections.abc import Callable, Iterable
@@ -117,6 +118,7 @@ def plan_document(profile: Profile, build: Build, stages: list[Stage], failures:
         "profile": profile.as_dict(),
         "build": build.build,
         "machine": build.machine,
+        "python": platform.python_version(),
         "cells": {},
         "runs": [
             {"cell": run.cell.name, "replicate": run.replicate, "record": run.record, "kind": run.record_kind}

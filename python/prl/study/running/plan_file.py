@@ -3,6 +3,7 @@
 Version 2 has these fields:
 
     build, machine, profile    what made the runs
+    python                     the version of the Python that ran the studies; plans up to 0.9.0 lack it
     studies                    each study's file as `source`; one that is `retired` has only a `title`
     comparisons                those of each study that is not `built_in`, including the standard ones
     cells, runs                the configurations with their options, and the runs with their commands and records
