@@ -39,11 +39,14 @@ def _bar(run: WholeRun, letters_per_second: float) -> str:
 
 def bars_table(training: Training) -> Table:
     """Where each mode spent its seconds, as bars of letters for a terminal."""
-    letters_per_second = _BAR_LETTERS / max(run.seconds for run in training.runs)
+    letters = _BAR_LETTERS - max(len(run.mark) + len(" ()") if run.mark else 0 for run in training.runs)
+    letters_per_second = letters / max(run.seconds for run in training.runs)
     rows = []
     for run in training.runs:
-        ratios = [numbers.fixed(ratio, 2, interval=False) if ratio else "" for ratio in (run.speedup, run.limit)]
-        rows.append(Row([run.label, _bar(run, letters_per_second), numbers.fixed(run.seconds, 1), *ratios]))
+        # A mark after each figure would not fit the line, so one follows the label.
+        ratios = [numbers.fixed(ratio.value, 2) if ratio else "" for ratio in (run.speedup, run.limit)]
+        label = f"{run.label} ({run.mark})" if run.mark else run.label
+        rows.append(Row([label, _bar(run, letters_per_second), numbers.fixed(run.seconds, 1), *ratios]))
     rows += [row for row in training.table.rows if row.not_run]
     legend = ", ".join(f"{sign} {phase}" for phase, sign in _SIGNS.items())
     return Table("bars", ["mode", legend, "seconds", "speedup", "limit"], rows)

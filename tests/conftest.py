@@ -31,8 +31,9 @@ if os.environ.get("OMP_NUM_THREADS", "1") != "1":
     del os.environ["OMP_NUM_THREADS"]
 # Many tests run at a time, and would crowd on the fastest cores.
 os.environ["PRL_CORES"] = "all"
-# They also disturb each other's timings, which would be repeated or withheld.
+# They also disturb each other's timings, which would be repeated or marked.
 os.environ["PRL_IGNORE_LOAD"] = "1"
+os.environ["PRL_ASSUME_QUIET"] = "1"
 # A shell's background job ignores SIGINT, and the programs that tests interrupt would inherit that.
 if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)

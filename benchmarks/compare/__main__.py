@@ -25,6 +25,7 @@ from benchmarks.ending import end_with
 from prl.input_file import read_start
 from prl.launcher import BenchmarkError
 from prl.measuring.clock import Budget
+from prl.measuring.load_guard import status_without_quiet
 from prl.own_files import check_own
 from prl.report.pages import markdown_text, screen_text
 from prl.report.records.archive import unpacked
@@ -134,6 +135,9 @@ def main(words: Sequence[str] | None = None) -> int:
     print(f"\ncompare: {report}, samples beside it")
     for failure in failures:
         print(f"compare: failed: {failure}", file=sys.stderr)
+    compared = [line for group in shown for line in group.lines if line.ratio]
+    if compared and all(line.busy for line in compared) and not arguments.report_only:
+        return status_without_quiet(name for line in compared for name in line.busy) or int(bool(failures))
     return 1 if failures else 0
 
 

@@ -26,13 +26,13 @@ from benchmarks.compare import (
     tanh,
     user_module,
 )
+from benchmarks.compare.disturbed import undisturbed, undisturbed_lines
 from benchmarks.compare.entrants import PEERS, Entrant, Taken
 from benchmarks.compare.lines import Line, missing
 from benchmarks.compare.passes import CONTROL, launch_all
 from benchmarks.compare.reaching import CARTPOLE, PENDULUM
 from benchmarks.compare.report import Measured, PeerRun
 from benchmarks.compare.setting import Setting
-from benchmarks.compare.withheld import undisturbed, undisturbed_lines
 from prl import core_distance
 from prl.core_distance import CoreDistance
 from prl.interleave import control_rows

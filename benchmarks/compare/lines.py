@@ -30,6 +30,7 @@ class Line:
     remark: str
     own_variant: str = ""
     peer_variant: str = ""
+    busy: Sequence[str] = ()  # the programs that have disturbed all its passes
 
 
 def missing(work: str, peer: str, reason: str, own: Number | None = None) -> Line:

@@ -8,12 +8,16 @@ virtual machine does on the same core at the same time is in neither; the benchm
 
 /proc/stat counts in ticks, which are too coarse for a short turn, and names nobody. So a Usage takes the other
 processes' own clocks (process_times.py), as far as /proc/stat confirms them.
+
+Workers are pinned, so free CPUs elsewhere do not help them. A Usage therefore also has what happened to the CPUs on
+which the timed threads ran (own_threads.py).
 """
 
 from __future__ import annotations
 
 import math
 import os
+import re
 import resource
 import time
 from collections import defaultdict
@@ -25,8 +29,9 @@ from typing import Any
 import numpy as np
 
 from prl.cpu_quota import cpu_quota, group_counts
-from prl.process_times import ancestors, is_started_by, read_processes, seconds_between
-from prl.study.machine.core_order import physical_cores
+from prl.own_threads import OwnThreads
+from prl.process_times import Processes, ancestors, is_started_by, read_processes, seconds_between
+from prl.study.machine.core_order import siblings_of
 
 OTHERS_LIMIT = 0.05
 STEAL_LIMIT = 0.02
@@ -35,6 +40,7 @@ _SIBLING_SLOWDOWN = 1 / 3  # about what a hardware thread loses while the other 
 _TICK_ERROR_SECONDS = 0.02  # of one CPU's busy time in /proc/stat
 _SAMPLING_ERROR = 0.05  # of the CPU time that ticks have sampled
 _LEAST_NAMED_SHARE = 0.1  # of the other programs' CPU time
+_CPU_LINE = re.compile(r"cpu\d")
 
 
 @dataclass(frozen=True)
@@ -69,11 +75,12 @@ class Usage:
     own_cores: float  # of this process and all that it has started
     other_cores: float
     cpus: int
-    physical_cores: int
     programs: tuple[str, ...] = ()  # the other programs, beginning with the busiest
     steal: float = 0.0
     quota: float = math.inf
     other_cores_of_quota: float = 0.0
+    waiting_cores: float = 0.0  # the mean number of own threads that waited for a CPU
+    busy_siblings: float = 0.0  # the mean number of own threads whose core also ran another program
 
     def needed_cores(self, threads: int) -> int:
         """The cores that a program of so many threads needs. Threads may sleep, and a library may start more."""
@@ -82,9 +89,10 @@ class Usage:
 
     def lost_cores(self, needed: int) -> float:
         """How many of the `needed` cores other programs took."""
-        shared = lost_cores(needed, self.other_cores, self.physical_cores, self.quota)
-        lost = lost_cores(needed, self.other_cores, self.cpus, self.quota, self.other_cores_of_quota)
-        return max(lost, _SIBLING_SLOWDOWN * shared)
+        lacking = lost_cores(needed, self.other_cores, self.cpus, self.quota, self.other_cores_of_quota)
+        # More threads than cores also wait for each other.
+        waited = min(self.waiting_cores, self.other_cores)
+        return max(lacking, waited) + _SIBLING_SLOWDOWN * self.busy_siblings
 
     @property
     def other_load(self) -> float:
@@ -104,6 +112,13 @@ def parse_stat(text: str, cpus: Collection[int] = ()) -> tuple[float, float, int
     totals = [sum(int(line[column]) for line in chosen or lines[:1]) for column in range(1, 9)]
     user, nice, system, _idle, _iowait, irq, softirq, steal = totals
     return (user + nice + system + irq + softirq) / ticks, steal / ticks, len(chosen or lines[1:])
+
+
+def busy_siblings(own: Mapping[int, float], busy: Mapping[int, float]) -> float:
+    """The mean number of own threads whose core also ran another program. Both have a share of the time for each CPU."""
+    others = {cpu: max(0.0, share - own.get(cpu, 0.0)) for cpu, share in busy.items()}
+    pairs = [(cpu, sibling) for cpu in own for sibling in siblings_of(cpu) if sibling != cpu]
+    return sum(own[cpu] * others.get(sibling, 0.0) for cpu, sibling in pairs)
 
 
 def lost_cores(
@@ -140,22 +155,33 @@ def speed_note(samples: Mapping[str, Sequence[Sequence[float]]]) -> str | None:
     )
 
 
+def _read_stat() -> str:
+    return Path("/proc/stat").read_text(encoding="ascii")
+
+
+def _busy_by_cpu(stat: str) -> dict[int, float]:
+    busy = {}
+    for name, user, nice, system, *_ in map(str.split, filter(_CPU_LINE.match, stat.splitlines())):
+        busy[int(name.removeprefix("cpu"))] = (int(user) + int(nice) + int(system)) / os.sysconf("SC_CLK_TCK")
+    return busy
+
+
 class LoadWatch:
-    """From its making to load() or usage()."""
+    """From its making to load(), for a whole measurement whose programs have ended."""
 
     def __init__(self, cpus: Collection[int] = ()) -> None:
         self._cpus = cpus or os.sched_getaffinity(0)
         self._average = os.getloadavg()[0]
         self._quota, self._group = cpu_quota()
-        self._processes = read_processes()
         self._started = time.monotonic()
-        self._busy, self._steal, self._cores = parse_stat(Path("/proc/stat").read_text(encoding="ascii"), self._cpus)
+        self._stat = _read_stat()
+        self._busy, self._steal, self._cores = parse_stat(self._stat, self._cpus)
         self._own = _own_seconds()
         self._counts = group_counts(self._group)
 
     def _totals(self) -> tuple[float, float, float, float]:
         """The seconds that have passed, the CPU seconds of the CPUs and of the control group, and the stolen share."""
-        busy, steal, _ = parse_stat(Path("/proc/stat").read_text(encoding="ascii"), self._cpus)
+        busy, steal, _ = parse_stat(_read_stat(), self._cpus)
         seconds = max(1e-9, time.monotonic() - self._started)
         busy_seconds = busy - self._busy
         stolen_seconds = steal - self._steal
@@ -165,15 +191,23 @@ class LoadWatch:
         return seconds, busy_seconds, of_group, stolen_seconds / wanted_seconds
 
     def load(self) -> Load:
-        """For a whole measurement, whose programs have ended."""
         seconds, busy_seconds, of_group, steal = self._totals()
         own = _own_seconds() - self._own
         others = others_share((busy_seconds - own) / seconds, self._cores, self._quota, (of_group - own) / seconds)
         return Load(others, steal, self._average, math.ceil(min(self._cores, self._quota)))
 
-    def _by_program(self) -> tuple[float, dict[str, float]]:
-        """The CPU seconds of this process with all that it has started, and those of the others by name."""
-        processes = read_processes()
+
+class TimingWatch(LoadWatch):
+    """From its making to usage(), which must be called, for one timing whose programs may still be alive."""
+
+    def __init__(self, cpus: Collection[int] = ()) -> None:
+        self._processes = read_processes()
+        self._threads = OwnThreads(self._processes)
+        super().__init__(cpus)
+
+    def _by_program(self, processes: Processes) -> tuple[float, dict[str, float]]:
+        """The CPU seconds of this process with all that it has started, and those of the others on its cores by name."""
+        cpus = {sibling for cpu in self._cpus for sibling in siblings_of(cpu)}
         own_line = ancestors(os.getpid(), processes)
         own = 0.0
         others: dict[str, float] = defaultdict(float)
@@ -181,20 +215,27 @@ class LoadWatch:
             process = processes[number]
             if is_started_by(os.getpid(), number, processes):
                 own += seconds
-            elif not process.is_kernel_thread and process.last_cpu in self._cpus:
+            elif not process.is_kernel_thread and process.last_cpu in cpus:
                 # Our ancestors inherit our orphans, with their CPU time.
                 is_heir = number in own_line and number in self._processes
                 others[process.name] += process.seconds - self._processes[number].seconds if is_heir else seconds
         return own, others
 
-    def usage(self, awaits_children: bool = True) -> Usage:
-        """For one timing, whose programs may still be alive.
+    def _busy_siblings(self, seconds: float, other_cores: float) -> float:
+        before = _busy_by_cpu(self._stat)
+        busy = {cpu: (now - before.get(cpu, now)) / seconds for cpu, now in _busy_by_cpu(_read_stat()).items()}
+        own = {cpu: running / seconds for cpu, running in self._threads.seconds_by_cpu.items()}
+        outside = {sibling for cpu in own for sibling in siblings_of(cpu) if sibling not in self._cpus}
+        # A thread that moves leaves its time on a CPU where no sample saw it. That must not count as another program.
+        return min(busy_siblings(own, busy), other_cores + sum(busy.get(cpu, 0.0) for cpu in outside))
 
-        Unless the timed program `awaits_children`, their CPU time cannot be told from that of a process which /proc
-        hides, as in another container. Only visible processes count then.
+    def usage(self, awaits_children: bool = True) -> Usage:
+        """Unless the timed program `awaits_children`, only visible processes count as others.
+
+        Its children's CPU time cannot be told from that of a process which /proc hides, as in another container.
         """
         seconds, busy_seconds, of_group, steal = self._totals()
-        own, by_name = self._by_program()
+        own, by_name = self._by_program(self._threads.stop())
         visible = sum(by_name.values())
         tick_error = _TICK_ERROR_SECONDS * math.sqrt(self._cores)
         least = busy_seconds - own * (1 + _SAMPLING_ERROR) - tick_error if awaits_children else 0.0
@@ -206,9 +247,10 @@ class LoadWatch:
             own_cores=own / seconds,
             other_cores=others / seconds,
             cpus=self._cores,
-            physical_cores=min(self._cores, physical_cores(frozenset(self._cpus))),
             programs=tuple(sorted(named, key=by_name.__getitem__, reverse=True)),
             steal=steal,
             quota=self._quota,
             other_cores_of_quota=of_quota / seconds,
+            waiting_cores=self._threads.waiting_seconds / seconds,
+            busy_siblings=self._busy_siblings(seconds, others / seconds),
         )

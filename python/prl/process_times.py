@@ -13,7 +13,7 @@ from pathlib import Path
 
 _KERNEL_THREAD = 0x00200000  # PF_KTHREAD among a process's flags
 # The places of proc(5)'s fields after the name.
-_PARENT, _SESSION, _FLAGS, _CHILDREN_USER, _CHILDREN_SYSTEM, _PROCESSOR = 1, 3, 6, 13, 14, 36
+_PARENT, _SESSION, _FLAGS, _CHILDREN_USER, _CHILDREN_SYSTEM, PROCESSOR = 1, 3, 6, 13, 14, 36
 
 
 @dataclass(frozen=True)
@@ -45,7 +45,7 @@ def _read(process: int, seconds: float) -> Process:
         parent=int(fields[_PARENT]),
         session=int(fields[_SESSION]),
         is_kernel_thread=bool(int(fields[_FLAGS]) & _KERNEL_THREAD),
-        last_cpu=int(fields[_PROCESSOR]),
+        last_cpu=int(fields[PROCESSOR]),
         seconds=seconds,
         children_seconds=children_ticks / os.sysconf("SC_CLK_TCK"),
     )

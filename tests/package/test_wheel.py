@@ -18,7 +18,7 @@ from program import NOT_INHERITED, PRL, ROOT, read_json
 
 VARIABLES = {
     name: value for name, value in os.environ.items() if not name.startswith((*NOT_INHERITED, "PYTHON", "PRL_"))
-} | {"PRL_IGNORE_LOAD": "1"}
+} | {"PRL_IGNORE_LOAD": "1", "PRL_ASSUME_QUIET": "1"}
 
 
 @pytest.fixture(scope="module")

@@ -17,8 +17,9 @@ class ScriptedLoad:
         self._seconds = seconds
         self._slept = 0.0
         monkeypatch.delenv(load_guard.IGNORING_VARIABLE)
+        monkeypatch.delenv(load_guard.ASSUMING_VARIABLE)
         monkeypatch.setattr(load_guard, "GUARD", load_guard.LoadGuard())
-        monkeypatch.setattr(load_guard, "LoadWatch", lambda: self)
+        monkeypatch.setattr(load_guard, "TimingWatch", lambda: self)
         monkeypatch.setattr(load_guard, "time", SimpleNamespace(sleep=self._sleep))
 
     def _sleep(self, seconds):
@@ -29,7 +30,7 @@ class ScriptedLoad:
         seconds, self._slept = self._slept or self._seconds, 0.0
         others = sum(self.others(self.now + seconds * (tenth + 0.5) / 10) for tenth in range(10)) / 10
         self.now += seconds
-        return Usage(seconds, 1.0, others, self._cpus, self._cpus, ("browser",))
+        return Usage(seconds, 1.0, others, self._cpus, ("browser",))
 
 
 def never_rests(_):

@@ -11,7 +11,7 @@ from prl.advice.phrases import Section, command_lines, duration, ratio_text
 from prl.advice.workload import steps_block
 from prl.losses import CAUSE_NAMES, LOSS_NAMES
 from prl.measuring.decisions import PRECISION
-from prl.measuring.load_guard import busiest
+from prl.measuring.load_guard import DISTURBED, busiest
 from prl.measuring.ranking import ahead_sentence, provisional_sentences
 from prl.modes import with_usual_names
 from prl.records import Record
@@ -105,6 +105,8 @@ def _rival(row: Record, best: Record) -> str:
     tie = ", a tie" if row.get("tied") else ""
     if round(ratio, 2) > 1 and row.get("not_ranked"):
         tie = f", not ranked since {row['not_ranked']}"
+    if row.get("disturbed"):
+        tie = f" ({DISTURBED})"
     return f"also timed: {row['mode']}, {ratio:.2f} of its steps/s{tie}"
 
 
@@ -114,7 +116,21 @@ def _caution(found: Record) -> str:
     return "A prediction can be far off, so time it before you rely on it."
 
 
+def lacks_quiet_comparison(found: Record) -> bool:
+    return found["advised"] is None and bool(found.get("disturbed_by"))
+
+
+def _without_advice(found: Record) -> Section:
+    lines = []
+    for row in found["measured"]:
+        mark = f" ({DISTURBED})" if row["disturbed"] else ""
+        lines.append(f"{row['mode']}: {row['steps_per_second']:,.0f} steps/s{mark}")
+    return "There is no advice, because it would rest on disturbed timings.", lines
+
+
 def _advice(found: Record) -> Section:
+    if lacks_quiet_comparison(found):
+        return _without_advice(found)
     best = found["advised"]
     if best is None:
         best = found["this_machine"]["best"]
@@ -159,8 +175,7 @@ def _doubts(found: Record) -> list[Section]:
     if rendering := profile.get("rendering_warning"):
         made.append(("These timings include rendering. Switch it off and ask again:", [rendering]))
     if programs := found.get("disturbed_by"):
-        sentence = f"Some timings are withheld, because other programs were busy: {busiest(programs)}."
-        made.append((f"{sentence} The advice compares only the other timings.", []))
+        made.append((f"Other programs disturbed some timings, and those decide nothing: {busiest(programs)}.", []))
     if impossible := [row for row in found["measured"] if row.get("impossible")]:
         figure = f"{impossible[0]['speedup']['value']:.2f} times serial ({impossible[0]['mode']})"
         made.append((f"{figure} is more than the cores and workers allow: something slowed the serial run.", []))
@@ -197,6 +212,7 @@ def _for_trainer(found: Record) -> list[Section]:
     for row in [own, best] if own and own != best else [best]:
         title = "Fastest with your batches" if row == own else "Fastest with more environments, which changes learning"
         gain = f", {ratio_text(row['speedup'])} times as fast" if row["speedup"] and row != usual else ""
+        gain += f" ({DISTURBED})" if row.get("disturbed") else ""
         made.append((f"{title}: {row['mode']}{gain}.", _setup(row) + [row["code"]] * (row == best)))
     if found.get("needs_subprocesses"):
         made.append((_NEEDS_SUBPROCESSES, []))
@@ -244,7 +260,7 @@ def opening(found: Record) -> list[Section]:
 
 def sections(found: Record) -> list[Section]:
     if found.get("kind") == "trainer advice":
-        return [*_doubts(found), *_for_trainer(found)]
+        return [*_doubts(found), *([_without_advice(found)] if lacks_quiet_comparison(found) else _for_trainer(found))]
     made = []
     if offer := found.get("shared_processes"):
         made.append(_shared_processes(offer))

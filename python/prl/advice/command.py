@@ -10,12 +10,13 @@ import sys
 from pathlib import Path
 from typing import NoReturn
 
-from prl.advice.answer import text
+from prl.advice.answer import lacks_quiet_comparison, text
 from prl.advice.findings import advise
 from prl.advice.problem import Problem
 from prl.advice.question import Question
 from prl.errors import Error
 from prl.executable import program
+from prl.measuring.load_guard import status_without_quiet
 from prl.modes import worker_counts
 from prl.options import given, typed
 from prl.output_file import check_output, write_output
@@ -90,4 +91,4 @@ def main(words: list[str]) -> int:
 
         write_output(options.html, page(redacted(found)).encode())
         print(f"wrote {options.html}", file=sys.stderr)
-    return 0
+    return status_without_quiet(found["disturbed_by"]) if lacks_quiet_comparison(found) else 0

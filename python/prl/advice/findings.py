@@ -80,9 +80,10 @@ def _measured(question: Question, workload: Workload, race: Race) -> list[Record
             "predicted_speedup": speedup(workload, one),
             "shards": race.configurations[one]["shards"],
             "losses": _losses(race, one),
-            "tied": one in race.standings().tied,
+            "disturbed": bool({one, SERIAL} & race.disturbed),
+            "tied": one in race.standings().tied and one not in race.disturbed,
             "not_ranked": race.standings().excluded.get(one),
-            "ahead": one == race.standings().ahead,
+            "ahead": one == race.standings().ahead and one not in race.disturbed,
         }
         for one, speeds in race.speeds.items()
         if one not in race.failures
@@ -124,9 +125,9 @@ def advise(question: Question) -> Record:
     exact = [one for one in modes if one.exact]
     # The serial run alone decides only where no other mode can run.
     working = race.speeds.keys() - race.failures.keys()
-    if working <= {SERIAL}:
-        problem.refuse_if_disturbed()
-    decided = len(working) > 1 or working == set(exact) - race.failures.keys()
+    quiet = working - race.disturbed
+    decided = len(quiet) > 1 or quiet == set(exact) - race.failures.keys()
+    decided = decided and {SERIAL, race.leader()} <= quiet
     reproducibility = {race.leader(): checks.reproducibility(race)} if decided else {}
     # The leader is launched again here, so it can still fail and lose its place.
     sharing_share = _EXACT_SHARE if question.target is None else soonest.SHARING_SHARE

@@ -10,9 +10,11 @@ from dataclasses import dataclass, field
 from prl.advice.candidates import Candidate
 from prl.advice.problem import Problem
 from prl.advice.race import Race
+from prl.advice.timed_problem import Disturbed
 from prl.advice.workload import Workload
 from prl.measuring import clock
 from prl.measuring.clock import OutOfTime
+from prl.measuring.load_guard import disturbed_text
 from prl.records import Record, held_from
 
 IN_A_ROW = 5
@@ -104,6 +106,8 @@ class Trainer:
             record = self.problem.without_length().launch(options, seconds)
         except OutOfTime as cut:
             return Curve(clock.now() - begin, cut.record, cut=True)
+        if programs := record.get("disturbed_by"):
+            raise Disturbed(f"its training was {disturbed_text(programs)}")
         return Curve(clock.now() - begin - record.get("waited_seconds", 0.0), record)
 
     def learned(self, curves: Sequence[Curve], failure: str = "") -> Learned:

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import asdict, dataclass, field, replace
 from functools import partial
+from itertools import chain
 
 from prl.advice import sharing
 from prl.advice import workload as workloads
@@ -25,7 +26,6 @@ from prl.errors import Error
 from prl.executable import interpreter
 from prl.measuring import load_guard
 from prl.measuring.clock import Budget, OutOfTime
-from prl.measuring.load_guard import withheld_text
 from prl.modes import FEWEST_LAUNCHES
 from prl.options import given, without
 from prl.records import Record
@@ -61,7 +61,7 @@ class Subject(Trials):
     failures: dict[Setup, str] = field(default_factory=dict)
     passes: int = 0
     first_fresh_pass: int = 0  # the first pass after the winner was chosen
-    disturbed_by: list[str] = field(default_factory=list)  # the programs for which timings were withheld
+    disturbed: dict[Setup, tuple[str, ...]] = field(default_factory=dict)  # the programs beside its timings
 
     def __post_init__(self) -> None:
         """Probes the environment in the user's interpreter. Raises Error and OutOfTime."""
@@ -124,13 +124,12 @@ class Subject(Trials):
             seconds_left = partial(self.budget.left, _SHARE)
             timing = load_guard.GUARD.until_quiet(take, _busy_threads(one), seconds_left, awaits_children=False)
             result = timing.result
-            if timing.is_withheld and "failure" not in result:
-                self.disturbed_by += timing.disturbed_by
-                if one in self.trials:
-                    raise OutOfTime
-                return {"failure": withheld_text(timing.disturbed_by)}
             if "failure" in result:
                 return result
+            if timing.disturbed_by:
+                if one in self.trials and one not in self.disturbed:
+                    raise OutOfTime  # It would spoil the set-up's quiet timings.
+                self.disturbed[one] = timing.disturbed_by
             return {**result, "steps_per_second": result["rounds"] * timed.steps / result["seconds"]}
 
         return self.take_pass(setups, trial)
@@ -179,6 +178,7 @@ def _row(subject: Subject, one: Setup, usual: Setup) -> Record:
         "mode": f"{vectors[one.subprocesses]} of {one.environments}, {threads}",
         "steps_per_second": statistics.median(subject.speeds(one, one)),
         "passes": len(trials),
+        "disturbed": bool({one, usual} & subject.disturbed.keys()),
         "speedup": gain and estimate(gain),
         "phases": {**phases, "inference": max(0.0, 1 - sum(phases.values()))},
         "code": subject.code(one) + learn,
@@ -196,7 +196,7 @@ def _beside(question: Question, subject: Subject, best: Setup) -> Record | None:
     speeds = race.speeds.get(mode)
     return (
         {**named(question, mode), "steps_per_second": statistics.median(speeds), "launches": len(speeds)}
-        if speeds
+        if speeds and not race.disturbed
         else None
     )
 
@@ -232,9 +232,7 @@ def advise_for(question: Question, trainer: str) -> Record:
             winners = _race(subject, usual)
     except OutOfTime:
         raise too_short from None
-    problem.disturbed_by.extend(subject.disturbed_by)
-    if all(_busy_threads(one) == 1 for one in subject.trials):
-        problem.refuse_if_disturbed()
+    problem.disturbed_by.extend(chain(*subject.disturbed.values()))
     if not winners:
         raise Error(f"--for {trainer}: {next(iter(subject.failures.values()))}", 1) if subject.failures else too_short
     rows = {one: _row(subject, one, usual) for one in subject.ranked(list(subject.trials))}
@@ -246,7 +244,7 @@ def advise_for(question: Question, trainer: str) -> Record:
         "workload": asdict(subject.workload),
         "usual": rows.get(usual),
         "with_own_batches": rows[winners[1]] if len(winners) > 1 else None,
-        "advised": rows[winners[0]],
+        "advised": None if rows[winners[0]]["disturbed"] else rows[winners[0]],
         "measured": list(rows.values()),
         "needs_subprocesses": subject.needs_subprocesses,
         "left_out": subject.left_out,

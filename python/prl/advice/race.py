@@ -11,7 +11,6 @@ from itertools import accumulate, zip_longest
 from prl.advice.candidates import SERIAL, Candidate
 from prl.advice.model import has_idle_learners, round_seconds, speedup
 from prl.advice.problem import Problem
-from prl.advice.timed_problem import Disturbed
 from prl.advice.workload import SERIAL_SHARE, Workload, launch_seconds
 from prl.errors import Error
 from prl.measuring import race as measuring
@@ -58,7 +57,7 @@ class Race:
     failures: dict[Candidate, str] = field(default_factory=dict)
     digests: dict[Candidate, list[str]] = field(default_factory=dict)
     records: dict[Candidate, list[Record]] = field(default_factory=dict)  # only the fields that losses need
-    drops_disturbed: bool = False  # whether a mode that gets no undisturbed launch leaves the race, or ends it
+    disturbed: set[Candidate] = field(default_factory=set)  # the modes whose speeds decide nothing
     _seconds: dict[Candidate, float] = field(default_factory=dict)
     _finalists: list[Candidate] = field(default_factory=list)
     _race: _RaceOfModes = field(default_factory=_RaceOfModes)
@@ -77,14 +76,14 @@ class Race:
         before = self.budget.used()
         try:
             record = self.problem.launch(f"{self.options} {mode.mode.options}", self.budget.left())
-        except Disturbed as disturbed:
-            if self.drops_disturbed and mode != SERIAL and mode not in self.speeds:
-                return {"failure": str(disturbed)}
-            raise OutOfTime from None
         except Error as error:
             if mode == SERIAL:
                 raise
             return {"failure": str(error)}
+        if record.get("disturbed_by"):
+            if mode in self.speeds and mode not in self.disturbed:
+                raise OutOfTime  # It would spoil the mode's quiet timings.
+            self.disturbed.add(mode)
         self._seconds[mode] = self.budget.used() - before - record.get("waited_seconds", 0.0)
         self.configurations[mode] = record["configuration"]
         self.records.setdefault(mode, []).append({key: record.get(key) for key in _KEPT_FIELDS})
@@ -224,7 +223,7 @@ def race_exact(problem: Problem, workload: Workload, modes: Sequence[Candidate],
     waiting = contenders(workload, modes)
     # A race with a small share of the budget has shorter launches.
     own = Budget(budget.seconds * min(1.0, 2 * share))
-    race = Race(problem, length_of_launch(workload, next(iter(waiting), SERIAL), own), budget, drops_disturbed=True)
+    race = Race(problem, length_of_launch(workload, next(iter(waiting), SERIAL), own), budget)
     # The first pass may take half of the time.
     costs = accumulate(
         _least_launch_seconds(workload, one, launch_seconds(own)) for one in [SERIAL, *waiting[:_MOST_CONTENDERS]]

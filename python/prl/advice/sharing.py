@@ -58,7 +58,7 @@ def offer(question: Question, workload: Workload, exact: Race, share: float) -> 
             return None
         if not has_run or (pairs >= _FEWEST_PAIRS and is_victory(race.ratio(shared, leader))):
             break
-    if len(race.speeds) < 2:
+    if len(race.speeds) < 2 or race.disturbed:
         return None
     gain = race.ratio(shared, leader)
     if not is_victory(gain):

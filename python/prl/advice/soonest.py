@@ -39,7 +39,7 @@ def _race_at_equal_steps(exact: Race, workload: Workload, space: Space, modes: S
 
 
 def _speed_over(race: Race, mode: Candidate, leader: Candidate) -> Record | None:
-    return estimate(race.ratio(mode, leader)) if race.speeds.keys() >= {mode, leader} else None
+    return estimate(race.ratio(mode, leader)) if race.speeds.keys() - race.disturbed >= {mode, leader} else None
 
 
 def _more_environments(

@@ -1,4 +1,4 @@
-"""The launches of `prl advise`, which count only if other programs have not disturbed them."""
+"""The launches of `prl advise`, which say whether other programs have disturbed them."""
 
 from __future__ import annotations
 
@@ -9,25 +9,21 @@ from prl.errors import Error
 from prl.measuring import load_guard
 from prl.measuring.busy_threads import threads_of_options
 from prl.measuring.clock import Budget, OutOfTime
-from prl.measuring.load_guard import withheld_text
 from prl.options import typed
 from prl.records import Record
 
 
 class Disturbed(Error):
-    """No undisturbed timing could be had."""
-
-    def __init__(self, programs: list[str]) -> None:
-        super().__init__(f"{withheld_text(programs)}. Ask again when they have ended", 1)
+    """A training whose seconds must not rank its settings."""
 
 
 @dataclass(frozen=True)
 class TimedProblem(Problem):
     budget: Budget
-    disturbed_by: list[str] = field(default_factory=list)  # the programs for which timings were withheld
+    disturbed_by: list[str] = field(default_factory=list)  # the programs that have disturbed any launch
 
     def launch(self, options: str, seconds: float, command: str = "train") -> Record:
-        """A disturbed launch is repeated, or raises Disturbed. The record's `waited_seconds` is the time lost so."""
+        """A disturbed launch is repeated. The record gets `disturbed_by`, and `waited_seconds` for the time lost so."""
         started = self.budget.used()
         waited = 0.0
 
@@ -40,14 +36,7 @@ class TimedProblem(Problem):
                 return cut
 
         timing = load_guard.GUARD.until_quiet(take, threads_of_options(typed(options.split())), self.budget.left)
-        if timing.is_withheld:
-            self.disturbed_by.extend(timing.disturbed_by)
-            raise Disturbed(list(timing.disturbed_by))
+        self.disturbed_by.extend(timing.disturbed_by)
         if isinstance(timing.result, OutOfTime):
             raise timing.result
-        return timing.result | {"waited_seconds": waited}
-
-    def refuse_if_disturbed(self) -> None:
-        """Raises Disturbed if other programs are the reason why the advice has too few timings to compare."""
-        if self.disturbed_by:
-            raise Disturbed(self.disturbed_by)
+        return timing.result | {"waited_seconds": waited, "disturbed_by": timing.disturbed_by}

@@ -10,7 +10,7 @@ from functools import partial
 
 from prl.bench.limits.shares import Shares
 from prl.bench.programs import Benchmark, launches, repeated, run_launch
-from prl.bench.results import Document, Result, failures_of, is_measurement, short_name, withhold
+from prl.bench.results import DISTURBED_BY, Document, Result, failures_of, is_measurement, mark_disturbed, short_name
 from prl.bench.serial_turns import time_in_turns
 from prl.bench.speedup import LAUNCH
 from prl.launcher import BenchmarkError
@@ -48,22 +48,18 @@ class Launched:
         except BenchmarkError as error:
             self.errors.append(str(error))
             return
-        if timing.is_withheld and len(rows) > 1:
+        if timing.needs_repeat and len(rows) > 1:
             for row in rows:
                 self.run([row], options)
             return
-        document = timing.result
-        if timing.is_withheld:
-            withhold(document, timing.disturbed_by)
-        self.add(document)
+        mark_disturbed(timing.result["benchmarks"], timing.disturbed_by)
+        self.add(timing.result)
 
     def time_part(self, take: Callable[[], Result], threads: int) -> None:
         """Adds a result that no benchmark program measures."""
         timing = load_guard.GUARD.until_quiet(take, threads)
-        document = {"benchmarks": [timing.result]}
-        if timing.is_withheld:
-            withhold(document, timing.disturbed_by)
-        self.results += document["benchmarks"]
+        mark_disturbed([timing.result], timing.disturbed_by)
+        self.results.append(timing.result)
 
     @property
     def failures(self) -> list[str]:
@@ -102,8 +98,8 @@ def _joined(samples: Iterable[Launched]) -> Launched:
         for result in launched.results:
             by_name[result["name"]].append(result)
     for results in by_name.values():
-        # A row is withheld only if it has no undisturbed launch.
-        repetitions = [result for result in results if not result.get("withheld")] or results[:1]
+        # Disturbed repetitions stand only for a row that has no quiet ones.
+        repetitions = [result for result in results if DISTURBED_BY not in result] or results
         for index, result in enumerate(repetitions):
             joined.results.append(result | {"repetitions": len(repetitions), "repetition_index": index})
     return joined

@@ -9,20 +9,21 @@ from typing import Any
 
 from prl.bench.matrix_figure import five_modes_figure, matrix_figure, speedups
 from prl.bench.results import Document
+from prl.measuring.load_guard import DISTURBED_WARNING
 from prl.output_file import replace_file
 from prl.own_files import check_own
 from prl.report.figures import Figure
 
 
-def svg_of(figure: Figure) -> bytes:
-    return figure.files()[f"figures/{figure.name}.svg"]
+def svg_of(figure: Figure, is_disturbed: bool = False) -> bytes:
+    return figure.files(DISTURBED_WARNING if is_disturbed else "")[f"figures/{figure.name}.svg"]
 
 
-def write_figure(figure: Figure, folder: Path) -> Path:
+def write_figure(figure: Figure, folder: Path, is_disturbed: bool = False) -> Path:
     path = folder / f"{figure.name}.svg"
     check_own(path)
     folder.mkdir(parents=True, exist_ok=True)
-    replace_file(path, svg_of(figure))
+    replace_file(path, svg_of(figure, is_disturbed))
     return path
 
 

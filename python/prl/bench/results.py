@@ -9,13 +9,12 @@ import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
-from prl.measuring.load_guard import withheld_text
-
 Result = dict[str, Any]
 Document = dict[str, Any]  # what a program writes: its `context`, and its results as `benchmarks`
 
 SECONDS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0}
 NOT_RUN = "not run: "  # benchmarks/micro/support/harness.hpp
+DISTURBED_BY = "disturbed_by"
 _NEEDS_MPIRUN = "runs under mpirun"  # in stored results, and from the base of a regression check
 _ADDED_BY_THE_LIBRARY = re.compile(r"(/iterations:\d+)?(/(manual|real|process)_time)*(?=(/threads:\d+)?$)")
 
@@ -30,19 +29,14 @@ def was_not_run(result: Mapping[str, Any]) -> bool:
     return str(result.get("error_message", "")).startswith((NOT_RUN, _NEEDS_MPIRUN))
 
 
-def withhold(document: Document, programs: Sequence[str]) -> None:
-    """Replaces the repetitions of a document's one row by the reason why they do not count. A failure stays."""
-    if any(result.get("error_occurred") for result in document["benchmarks"]):
-        return
-    result = {"name": document["benchmarks"][0]["name"], "run_type": "iteration", "time_unit": "s", "real_time": 0.0}
-    reason = {"error_occurred": True, "error_message": NOT_RUN + withheld_text(programs), "withheld": programs}
-    document["benchmarks"] = [result | reason]
+def mark_disturbed(results: Iterable[Result], programs: Sequence[str]) -> None:
+    """Names the programs that have disturbed these repetitions, if any have."""
+    for result in results if programs else ():
+        result[DISTURBED_BY] = list(programs)
 
 
-def withheld_reason(results: Iterable[Result]) -> str:
-    """One reason for all withheld rows, so that they can be listed together. It is empty if there are none."""
-    programs = [name for result in results for name in result.get("withheld", ())]
-    return withheld_text(programs) if programs else ""
+def busy_programs(results: Iterable[Result]) -> list[str]:
+    return [name for result in results for name in result.get(DISTURBED_BY, ())]
 
 
 def has_failed(result: Mapping[str, Any]) -> bool:

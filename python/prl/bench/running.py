@@ -20,10 +20,11 @@ from prl.bench.options import REPETITIONS, complete
 from prl.bench.parts.rows import FILTER as PARTS
 from prl.bench.passes import Launched, in_passes, launch_rows
 from prl.bench.programs import Benchmark
-from prl.bench.results import Result, short_name
-from prl.bench.speedup import summarise, with_serial_rows
+from prl.bench.results import Result, busy_programs, short_name
+from prl.bench.speedup import status_of_load, summarise, with_serial_rows
 from prl.bench.summary_file import SUMMARY, write_summary
 from prl.bench.table import benchmark_table, fitted, not_run
+from prl.measuring.load_guard import busiest
 from prl.own_files import check_own, is_own
 from prl.report.figures import Figure
 from prl.report.pages import screen_text, table_text
@@ -70,11 +71,12 @@ def _draw(programs: Mapping[str, Launched], summaries: Mapping[str, list[Result]
     figures = [Figure("benchmarks", partial(benchmark_figure, summaries))]
     if "training_round" in summaries:
         figures += round_figures(programs["training_round"].document)
-    return [write_figure(figure, folder) for figure in figures]
+    is_disturbed = any(map(busy_programs, summaries.values()))
+    return [write_figure(figure, folder, is_disturbed) for figure in figures]
 
 
-def _measure(chosen: Sequence[Benchmark], arguments: argparse.Namespace) -> list[str]:
-    """Measures and shows the rows, and returns what failed."""
+def _measure(chosen: Sequence[Benchmark], arguments: argparse.Namespace) -> list[Launched]:
+    """Measures and shows the rows, and returns the launches of each program."""
     folder = arguments.output
     groups = _by_program(chosen)
     for name in (*_FIGURES, *(f"{program.name}.json" for program in groups)):
@@ -99,7 +101,7 @@ def _measure(chosen: Sequence[Benchmark], arguments: argparse.Namespace) -> list
     notes = {
         "not_run": not_run(everything),
         "failures": failures,
-        "has_withheld": any(row.get("withheld") for row in everything),
+        "busy": busiest(busy_programs(everything)),
         "shares": shares,
         "can_measure_limits": (SUITE / "Makefile").is_file(),
         "folder": folder,
@@ -111,7 +113,7 @@ def _measure(chosen: Sequence[Benchmark], arguments: argparse.Namespace) -> list
         "half_width": narrowing.HALF_WIDTH,
     }
     print("\n" + screen_text("bench/notes", notes, width))
-    return failures
+    return list(programs.values())
 
 
 def run_selection(everything: Sequence[Benchmark], arguments: argparse.Namespace) -> int:
@@ -130,9 +132,10 @@ def run_selection(everything: Sequence[Benchmark], arguments: argparse.Namespace
     if arguments.filter == PARTS:
         from prl.bench.parts.files import measure_parts  # it loads Gymnasium and Matplotlib
 
-        failures = measure_parts(chosen, arguments)
+        programs = [measure_parts(chosen, arguments)]
     else:
-        failures = _measure(chosen, arguments)
+        programs = _measure(chosen, arguments)
+    failures = [failure for launched in programs for failure in launched.failures]
     for failure in failures:
         print(f"bench: failed: {failure}", file=sys.stderr)
-    return 1 if failures else 0
+    return status_of_load([result for launched in programs for result in launched.results]) or int(bool(failures))

@@ -15,7 +15,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from prl.bench.programs import Benchmark, launch_command, repeated
-from prl.bench.results import Document, is_measurement, short_name, withhold
+from prl.bench.results import Document, busy_programs, is_measurement, mark_disturbed, short_name
 from prl.bench.speedup import SERIAL_RATE, rate_of, serial_name
 from prl.launcher import OUTPUT
 from prl.measuring import load_guard
@@ -66,8 +66,8 @@ def _add_serial_rates(document: Document, serial: Document) -> None:
         result[SERIAL_RATE] = rate_of(serial_result)
 
 
-def _is_withheld(document: Document) -> bool:
-    return any(result.get("withheld") for result in document["benchmarks"])
+def _is_disturbed(document: Document) -> bool:
+    return bool(busy_programs(document["benchmarks"]))
 
 
 def _time_group(group: Sequence[Benchmark], options: Sequence[str], seconds: float) -> dict[Benchmark, Document]:
@@ -79,14 +79,12 @@ def _time_group(group: Sequence[Benchmark], options: Sequence[str], seconds: flo
         due = []
         for row, (launch, document) in timed.items():
             serial_launch, serial_document = timed[serial]
-            disturbed = launch if launch.is_withheld else serial_launch
-            if disturbed.is_withheld:
-                withhold(document, disturbed.disturbed_by)
-            elif row != serial:
+            mark_disturbed(document["benchmarks"], launch.disturbed_by or serial_launch.disturbed_by)
+            if row != serial:
                 _add_serial_rates(document, serial_document)
-            if row not in documents or _is_withheld(documents[row]):
+            if row not in documents or _is_disturbed(documents[row]):
                 documents[row] = document
-            if repeats_left and row != serial and _is_withheld(document):
+            if repeats_left and row != serial and (launch.needs_repeat or serial_launch.needs_repeat):
                 due += [row] if load_guard.GUARD.may_repeat(launch.cores, launch.seconds) else []
         if not due:
             break
@@ -104,6 +102,6 @@ def time_in_turns(
             print(f"bench: timing rows in turns with {short_name(serial.name)}", flush=True)
         documents = _time_group(group, repeated([serial], repetitions, min_time_seconds), timeout_seconds)
         for row, document in documents.items():
-            if row not in timed or _is_withheld(timed[row]):
+            if row not in timed or _is_disturbed(timed[row]):
                 timed[row] = document
     return timed

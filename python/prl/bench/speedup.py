@@ -8,8 +8,10 @@ from collections.abc import Iterable, Sequence
 from statistics import median
 
 from prl.bench.programs import Benchmark
-from prl.bench.results import Result, fastest, is_measurement, rate_units, short_name
+from prl.bench.results import DISTURBED_BY, Result, busy_programs, fastest, is_measurement, rate_units, short_name
 from prl.measuring.estimates import ERROR, FEWEST, speedup
+from prl.measuring.load_guard import status_without_quiet
+from prl.report.estimates.measured import as_disturbed, mark_of
 
 # A repetition that took turns with its serial row has the rate of the serial repetition under this key.
 SERIAL_RATE = "serial_rate"
@@ -101,6 +103,8 @@ def _add_speedup(result: Result, own: Sequence[Result], serial: Sequence[Result]
         result["estimate"] = speedup(rates, serial_rates, error=ERROR)
     else:
         result["estimate"] = speedup([max(rates)], [max(serial_rates)])
+    if programs := busy_programs(own if own[0].get(SERIAL_RATE) else [*own, *serial]):
+        result["estimate"] = as_disturbed(result["estimate"], programs)
     result["speedup"] = result["estimate"].value
     workers = _WORKERS.search(result["name"])
     if workers and "/gpu" not in result["name"]:
@@ -130,3 +134,13 @@ def summarise(results: Sequence[Result]) -> list[Result]:
             if "speedup" in row:
                 serial["speedup"] = 1.0
     return rows
+
+
+def status_of_load(results: Sequence[Result]) -> int:
+    """Fails a command without a quiet speedup. Where nothing is compared, one quiet row is enough."""
+    programs = busy_programs(results)
+    if not programs:
+        return 0
+    rows = [row for row in summarise(results) if not row.get("error_occurred")]
+    marks = [mark_of(row["estimate"]) for row in rows if "estimate" in row] or [DISTURBED_BY in row for row in rows]
+    return status_without_quiet(programs) if all(marks) else 0

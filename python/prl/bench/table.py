@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from prl.bench.results import NOT_RUN, Result, has_failed, rate_units, short_name, wall_seconds, was_not_run, withheld_reason
+from prl.bench.results import NOT_RUN, Result, busy_programs, has_failed, rate_units, short_name, wall_seconds, was_not_run
+from prl.report.estimates.measured import as_disturbed
 from prl.report.numbers import Number, duration, number, percent
 from prl.report.tables import Cell, Row, Table, layout_of
 
@@ -43,10 +44,12 @@ def _row(result: Result) -> Row:
     if has_failed(result):
         # The error itself follows all tables.
         return Row([name, "failed", *[None] * (len(_COLUMNS) - 2)])
+    seconds = wall_seconds(result)
+    programs = busy_programs([result])
     return Row(
         [
             name,
-            duration(wall_seconds(result)),
+            duration(as_disturbed(seconds, programs) if programs else seconds),
             result.get("estimate", result.get("speedup")),
             percent(result.get("efficiency")),
             percent(result.get("spread")),
@@ -68,9 +71,8 @@ def benchmark_table(program: str, summary: Sequence[Result]) -> Table:
 def not_run(summary: Sequence[Result]) -> dict[str, list[str]]:
     """The names of the rows that this machine cannot run, by their reason."""
     names: dict[str, list[str]] = {}
-    withheld = withheld_reason(summary)
     for result in filter(was_not_run, summary):
-        reason = withheld if result.get("withheld") else result["error_message"].removeprefix(NOT_RUN)
+        reason = result["error_message"].removeprefix(NOT_RUN)
         names.setdefault(reason, []).append(short_name(result["name"]))
     return names
 

@@ -3,7 +3,7 @@
 A timing is disturbed if other programs took a part of the cores that it needs (machine_load.py). The guard waits only
 after it has seen such load, so it costs an idle machine no time. Waits and discarded timings use up its patience, and
 quiet time restores it. So it outlasts a program that is busy now and then, and soon gives up beside one that never
-rests. Its callers then withhold the figure.
+rests. Its callers then mark the figure, which decides nothing.
 """
 
 from __future__ import annotations
@@ -16,9 +16,13 @@ from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
-from prl.machine_load import LoadWatch, Usage
+from prl.machine_load import TimingWatch, Usage
 
 IGNORING_VARIABLE = "PRL_IGNORE_LOAD"
+# Tests run side by side, and their results must not depend on that.
+ASSUMING_VARIABLE = "PRL_ASSUME_QUIET"
+DISTURBED = "disturbed"
+DISTURBED_WARNING = "Other programs disturbed some timings of this run, and those decide nothing."
 MOST_REPEATS = 3
 # Synchronous workers all wait for the one that shares its core, so the limit does not grow with their number.
 _MOST_LOST_CORES = 0.1
@@ -39,7 +43,7 @@ SecondsLeft = Callable[[], float]
 
 
 def ignores_load() -> bool:
-    """Whether the user wants every figure at once, however busy the machine is."""
+    """Whether the user wants no waiting, and no failure for want of a quiet moment. Figures keep their marks."""
     return os.environ.get(IGNORING_VARIABLE, "") not in ("", "0")
 
 
@@ -48,9 +52,20 @@ def busiest(programs: Iterable[str]) -> str:
     return ", ".join(name for name, _ in Counter(programs).most_common(_MOST_NAMES))
 
 
-def withheld_text(programs: Iterable[str]) -> str:
-    """Why a figure is missing."""
-    return f"the timing is withheld, because other programs were busy: {busiest(programs)}"
+def disturbed_text(programs: Iterable[str]) -> str:
+    return f"{DISTURBED} by other programs: {busiest(programs)}"
+
+
+def status_without_quiet(programs: Iterable[str]) -> int:
+    """Ends a command that got no quiet comparison at all: says why, and returns its exit status."""
+    if ignores_load():
+        return 0
+    print(
+        f"prl: no comparison could be timed quietly, because other programs were busy: {busiest(programs)}.\n"
+        f"Repeat the command when they have ended. With {IGNORING_VARIABLE}=1, prl neither waits nor fails for this.",
+        file=sys.stderr,
+    )
+    return 1
 
 
 @dataclass(frozen=True)
@@ -63,7 +78,7 @@ class Timing[Result]:
     disturbed_by: tuple[str, ...]
 
     @property
-    def is_withheld(self) -> bool:
+    def needs_repeat(self) -> bool:
         return bool(self.disturbed_by) and not ignores_load()
 
 
@@ -74,6 +89,8 @@ def _seconds_lost_to_programs(usage: Usage, cores: int) -> float:
 
 
 def _judged[Result](result: Result, usage: Usage, cores: int) -> Timing[Result]:
+    if os.environ.get(ASSUMING_VARIABLE):
+        return Timing(result, usage, 0.0, ())
     if seconds := _seconds_lost_to_programs(usage, usage.needed_cores(cores)):
         return Timing(result, usage, seconds, usage.programs[:_MOST_NAMES] or (_UNSEEN,))
     stolen_seconds = usage.steal * usage.seconds
@@ -132,7 +149,7 @@ class LoadGuard:
                 return False
             if has_looked:
                 self._announce(self._latest)
-            watch = LoadWatch()
+            watch = TimingWatch()
             time.sleep(_LOOK_SECONDS)
             self._latest = watch.usage()
             self._spend(cores, self._latest.seconds)
@@ -158,12 +175,14 @@ class LoadGuard:
         seconds_left: SecondsLeft = _unlimited,
         awaits_children: bool = True,
     ) -> Timing[Result]:
-        """Calls `take` at a quiet moment if one comes. For `awaits_children`, see LoadWatch.usage()."""
+        """Calls `take` at a quiet moment if one comes. For `awaits_children`, see TimingWatch.usage()."""
         self._patience_of(cores)
         self.wait(cores, seconds_left)
-        watch = LoadWatch()
-        result = take()
-        self._latest = watch.usage(awaits_children)
+        watch = TimingWatch()
+        try:
+            result = take()
+        finally:
+            self._latest = watch.usage(awaits_children)
         timing = _judged(result, self._latest, cores)
         if not timing.disturbed_by:
             self._earn(self._latest)
@@ -180,7 +199,7 @@ class LoadGuard:
         """Calls `take` until nothing has disturbed it, or until the patience or the time ends."""
         timing = self.once(take, cores, seconds_left, awaits_children)
         for _ in range(MOST_REPEATS):
-            if not (timing.is_withheld and has_figure(timing.result)):
+            if not (timing.needs_repeat and has_figure(timing.result)):
                 break
             if not self.may_repeat(cores, timing.usage.seconds, seconds_left):
                 break

@@ -62,7 +62,7 @@ class Launch:
         return list(dict.fromkeys(name for timing in timings for name in timing.disturbed_by))
 
     @property
-    def is_withheld(self) -> bool:
+    def needs_repeat(self) -> bool:
         return bool(self.disturbed_by) and not self.failure and not ignores_load()
 
     def status(self) -> str:

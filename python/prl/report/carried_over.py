@@ -52,7 +52,7 @@ def _estimate(row: Entry) -> Estimate:
 
 def _remarks(row: Entry) -> str:
     remarks = {
-        "failed check": row.get("faults"),
+        "failed check or disturbed": row.get("faults"),
         "target not reached": row.get("unreached"),
         "more busy workers than cores": row.get("oversubscribed"),
         "of earlier runs": row.get("stale"),

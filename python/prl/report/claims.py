@@ -87,7 +87,7 @@ def evidence_of(claim: Claim, part: Part, estimate: Measured) -> Evidence:
     if is_timing and estimate.oversubscribed and not part.oversubscribed:
         return Evidence(part, estimate, Verdict.NOT_COMPARABLE, "more busy workers than cores")
     if estimate.faults:
-        return Evidence(part, estimate, Verdict.INCONCLUSIVE, "failed check")
+        return Evidence(part, estimate, Verdict.INCONCLUSIVE, estimate.mark)
     if estimate.n < FEWEST or math.isnan(estimate.low) or math.isnan(estimate.high):
         return Evidence(part, estimate, Verdict.INCONCLUSIVE, "too few runs")
     return Evidence(part, estimate, _by_interval(part, estimate))

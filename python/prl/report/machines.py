@@ -12,9 +12,9 @@ from itertools import cycle
 from pathlib import Path
 from typing import Any
 
-from prl.records import void_timings
 from prl.report import numbers
 from prl.report.estimates.export import estimates_document
+from prl.report.estimates.measured import FAILED_CHECK
 from prl.report.figures.canvas import Canvas
 from prl.report.figures.curves import Panel, line_through, lines_figure
 from prl.report.figures.drawing import OTHER_COLOURS, legend_label
@@ -114,7 +114,8 @@ class Workload:
         for mode, entries in modes.items():
             lines = []
             for machine, marker in zip(self.groups, cycle(MARKERS)):
-                cells = [cell for owner, cell in entries if owner is machine and not cell.estimates["speedup"].faults]
+                cells = [cell for owner, cell in entries if owner is machine]
+                cells = [cell for cell in cells if cell.estimates["speedup"].mark != FAILED_CHECK]
                 points = {cell.workers: cell.estimates["speedup"] for cell in cells}
                 lines.append(
                     line_through(legend_label(machine.name), colours[machine], points, f"{marker}-", bars=True)
@@ -150,14 +151,13 @@ def headline_of(results: Results) -> Training | None:
 
 
 def headline_table(headlines: Iterable[tuple[str, Training]], strong: str = "") -> Table:
-    """A row for each named headline, beginning with the fastest."""
+    """A row for each named headline, beginning with the fastest. Those without a quiet comparison come last."""
     rows = []
-    for name, training in sorted(headlines, key=lambda entry: entry[1].ranked[0].seconds):
+    for name, training in sorted(headlines, key=lambda entry: (entry[1].is_disturbed, entry[1].best.seconds)):
         serial = training.baseline
-        serial_seconds = serial.estimates["run_seconds"].value
-        best = training.ranked[0]
-        times = [numbers.fixed(serial_seconds, 1), numbers.fixed(best.seconds, 1)]
-        speedup = numbers.fixed(serial_seconds / best.seconds, 2)
+        best = training.best
+        times = [numbers.fixed(cell.estimates["run_seconds"], 1, interval=False) for cell in (serial, best.cell)]
+        speedup = numbers.fixed(best.speedup or 1.0, 2, interval=False)
         digest = serial.record.get("parameters_digest", "")[:_HASH_LETTERS]
         rows.append(Row([name, *times, speedup, best.cell.label, digest], strong=name == strong))
     return Table("headline", ["run", "serial seconds", "best seconds", "speedup", "best mode", "digest"], rows)
@@ -226,7 +226,7 @@ def write_comparison(folders: Sequence[Path], output: Path, only: Sequence[str],
         named = zip(folder_names(folders), folders, strict=True)
         machines = [Machine(name, archives.enter_context(opened(folder))) for name, folder in named]
         data = _page_data(machines, [name.partition(".")[0] for name in only])
-        warning = " ".join(filter(None, (void_timings(machine.results.plan["machine"]) for machine in machines)))
+        warning = " ".join(dict.fromkeys(filter(None, (machine.results.warning() for machine in machines))))
         files = page_files(_PAGE, _PAGE, data, latex=latex, warning=warning)
         # The output may be a results folder, which has an estimates.json of its own.
         for machine in machines:

@@ -134,7 +134,7 @@ class _Page:
             return Markup()
         if isinstance(item, Figure):
             if f"figures/{item.name}.svg" not in self.files:
-                self.files |= item.files()
+                self.files |= item.files(self._warning)
             return Markup()
         folder = item.folder or self._folder
         name = re.sub(r"[^\w.-]", "_", item.id)

@@ -7,6 +7,8 @@ from dataclasses import replace
 from functools import cached_property, partial
 from typing import Any
 
+from prl.measuring.load_guard import DISTURBED_WARNING
+from prl.records import void_timings
 from prl.report.carried_over import Entry
 from prl.report.declared_tables import filled_table
 from prl.report.estimates.estimates import Estimates
@@ -118,9 +120,18 @@ class StudyResults:
 
     @cached_property
     def carried_over(self) -> list[Entry]:
-        """Its rows of the folder's earlier estimates.json that are not computed now."""
+        """Its rows of the folder's earlier estimates.json that cannot be computed now."""
         rows = [row for name, row in self.results.earlier.items() if name.partition(".")[0] == self.name]
-        return [row for row in rows if row["id"] not in self.estimates]
+        return [row for row in rows if row["id"] not in self.estimates and self._is_still_meant(row)]
+
+    def _is_still_meant(self, row: Entry) -> bool:
+        """An edit or a new measurement ends an estimate. A release that can no longer compute it does not."""
+        if self.is_retired or self.records.plan.get("migrated"):
+            return True
+        cells = row.get("cells", ())
+        if cells and all(cell in self.records.stale for cell in cells):
+            return True
+        return bool(self.missing_functions) and all(cell in self.records.runs for cell in cells)
 
     @property
     def lost_comparisons(self) -> list[str]:
@@ -193,6 +204,23 @@ class Results:
     def sentence(self, text: str) -> str:
         """A sentence that names estimates by their full ids, with their figures, or '' if one is missing."""
         return filled(text, self.by_id)
+
+    @property
+    def carried_over(self) -> list[Entry]:
+        """Those of all studies. The ids of an older release's estimates may name no study."""
+        rows = [row for study in self.studies.values() for row in study.carried_over]
+        if self.plan.get("migrated"):
+            rows += [row for name, row in self.earlier.items() if name.partition(".")[0] not in self.studies]
+        return rows
+
+    def warning(self, study: StudyResults | None = None) -> str:
+        """What the figures and the LaTeX tables of one study, or of all, must say without their page."""
+        if void := void_timings(self.plan["machine"]):
+            return void
+        if not self.records.disturbed:
+            return ""
+        estimates = study.estimates.values() if study else self.estimates
+        return DISTURBED_WARNING if any(estimate.is_disturbed for estimate in estimates) else ""
 
     @cached_property
     def estimates(self) -> list[Measured]:

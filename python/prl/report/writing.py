@@ -9,7 +9,6 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from prl.records import void_timings
 from prl.report.carried_over import earlier_estimates
 from prl.report.claims import verdicts_document
 from prl.report.estimates.export import estimates_document
@@ -67,20 +66,17 @@ def _all_pages(results: Results) -> Pages:
 def _parts(results: Results, pages: Pages, output: Path, latex: bool, present: set[str]) -> dict[str, Files]:
     """The files of each page. It may link to the other `pages`, and to those that are `present` in the folder."""
     linked = present | pages.keys()
-    warning = void_timings(results.plan["machine"])
     jobs = []
     for name, (template, data) in pages.items():
         context = {"results": results, "output": output, **data}
+        warning = results.warning(data.get("study"))
         jobs.append(partial(page_files, name, template, context, linked, latex, warning))
     return {REPORT + name: files for name, files in zip(pages, results_of_jobs(jobs), strict=True)}
 
 
 def _data_files(results: Results) -> Files:
     estimates = estimates_document(results.records, results.estimates)
-    computed = {row["id"] for row in estimates["estimates"]}
-    estimates["estimates"] += [
-        row | {"carried_over": True} for name, row in results.earlier.items() if name not in computed
-    ]
+    estimates["estimates"] += [row | {"carried_over": True} for row in results.carried_over]
     files = {"estimates.json": json_bytes(estimates)}
     if verdicts := verdicts_document(results):
         files["verdicts.json"] = json_bytes(verdicts)

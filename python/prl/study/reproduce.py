@@ -1,6 +1,6 @@
 """`prl reproduce`: plans the runs of some studies, runs those that have no fresh record, and writes the report.
 
-The exit status is 1 if a run failed or ended with other parameters than expected.
+The exit status is 1 if a run failed or ended with other parameters than expected, or if no comparison was timed quietly.
 """
 
 from __future__ import annotations
@@ -15,10 +15,11 @@ from pathlib import Path
 
 from prl.errors import Error
 from prl.interleave import clock
+from prl.measuring.load_guard import status_without_quiet
 from prl.redaction import redacted
-from prl.report.writing import write_report
+from prl.report.writing import opened, write_report
 from prl.study.command_line import parse_arguments
-from prl.study.costs.measuring import measured_costs
+from prl.study.costs.measuring import measured_costs, stored_costs
 from prl.study.machine.build import BuildError
 from prl.study.plan_text import announce, print_dry_run
 from prl.study.planning.profile import SMOKE
@@ -62,7 +63,8 @@ def _reproduce(options: argparse.Namespace) -> int:
         else:
             with _locked(task.records):
                 if not options.tune_learning_rates:
-                    return _report(task, run_task(task))
+                    status = _report(task, run_task(task))
+                    return _load_status(task) or status
                 tune_learning_rates(task)
     return 0
 
@@ -105,7 +107,7 @@ def run_task(task: Task) -> dict[str, str]:
         due |= take_over(rows, execution, due, progress)
         execution.run_stages(task.urgent(chosen), due, progress)
         execution.run_stages(chosen, due, progress)
-        execution.time_withheld_again(chosen, progress)
+        execution.time_disturbed_again(chosen, progress)
         if optimum := task.due_optimum():
             optimum.compute(execution, progress)
     finally:
@@ -151,3 +153,18 @@ def _report(task: Task, failures: dict[str, str]) -> int:
         expected = f"{run.expected} was expected" if run.expected else "none is stored for its options"
         print(f"prl: the parameters of {run.cell} have the digest {run.digest}, and {expected}", file=sys.stderr)
     return 1 if failures or check.differing else 0
+
+
+def _load_status(task: Task) -> int:
+    """Fails a call whose own timings give no quiet comparison. Where nothing is compared, one quiet timing is enough."""
+    with opened(task.records) as results:
+        if not results.records.disturbed:
+            return 0
+        stages = filter(task.chosen, task.stages(stored_costs(task)))
+        cells = {run.cell.name for stage in stages for run in stage.runs if run.cell.timed and not run.cell.control}
+        timings = [row for row in results.estimates if row.depends_on == "timing" and row.subject in cells]
+        comparisons = [row for row in timings if row.baseline] or timings
+        if not comparisons or not all(row.is_disturbed for row in comparisons):
+            return 0
+        disturbed = results.records.disturbed.values()
+        return status_without_quiet(name for runs in disturbed for programs in runs.values() for name in programs)

@@ -8,6 +8,7 @@ from statistics import median
 
 from prl.records import Record
 from prl.study.quantities import SAME_WORK
+from prl.study.running.unsound import disturbed_by
 
 Runs = Mapping[int, Record]  # by replicate
 
@@ -74,7 +75,7 @@ def _has_uneven_steps(record: Record) -> bool:
     if not are_uneven(step_seconds) or record.get("oversubscribed"):
         return False
     if "other_load" in record:
-        return True  # The report has withheld the runs that other programs disturbed.
+        return not disturbed_by(record)
     # The load of a short run is unknown, and a few interruptions can double its mean.
     return bool(step_seconds["p99"] > step_seconds["mean"])
 

@@ -12,9 +12,11 @@ from prl.bench.limits.document import machine_of
 from prl.bench.limits.shares import Shares
 from prl.bench.parts import measuring, rows
 from prl.bench.parts.samples import Samples
+from prl.bench.passes import Launched
 from prl.bench.programs import Benchmark, rows_of_programs
-from prl.bench.results import Document, short_name, withheld_reason
+from prl.bench.results import Document, busy_programs, short_name
 from prl.bench.summary_file import write_summary
+from prl.measuring.load_guard import DISTURBED_WARNING
 from prl.output_file import replace_file
 from prl.own_files import check_own
 from prl.redaction import redacted
@@ -28,7 +30,8 @@ _TEMPLATE = "bench/parts"
 
 def files_of_page(document: Document) -> Files:
     """The page as Markdown, and its figures."""
-    files = page_files(PAGE.removesuffix(".md"), _TEMPLATE, {"samples": Samples(document)})
+    warning = DISTURBED_WARNING if busy_programs(document["benchmarks"]) else ""
+    files = page_files(PAGE.removesuffix(".md"), _TEMPLATE, {"samples": Samples(document)}, warning=warning)
     return {name: content for name, content in files.items() if name.endswith((".md", ".svg"))}
 
 
@@ -53,8 +56,8 @@ def _peak_rows(build: Path) -> list[Benchmark]:
     return [row for row in rows_of_programs([program] if program.exists() else []) if short_name(row.name) == rows.PEAK]
 
 
-def measure_parts(chosen: Sequence[Benchmark], arguments: argparse.Namespace) -> list[str]:
-    """Runs the passes, prints the answers, and returns what failed. Every finished pass is kept."""
+def measure_parts(chosen: Sequence[Benchmark], arguments: argparse.Namespace) -> Launched:
+    """Runs the passes, prints the answers, and returns the launches. Every finished pass is kept."""
     folder = arguments.output
     check_own(folder / SAMPLES)
     check_own(folder / LIMITS_FILE.name)
@@ -74,6 +77,4 @@ def measure_parts(chosen: Sequence[Benchmark], arguments: argparse.Namespace) ->
             shutil.copy(LIMITS_FILE, folder)
         print("\n" + screen_text(_TEMPLATE, {"samples": Samples(document)}))
         print(f"\nbench: the page with its figures is {write_page(document, folder)}")
-    if reason := withheld_reason(launched.results):
-        print(f"\nbench: for some rows {reason}")
-    return launched.failures
+    return launched

@@ -7,15 +7,12 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from prl.bench.parts.rows import WRITE_AND_READ_MEGABYTE
-from prl.bench.results import Result, short_name, wall_seconds, was_not_run
+from prl.bench.results import Result, busy_programs, short_name, wall_seconds, was_not_run
 from prl.bench.speedup import LAUNCH, SERIAL_RATE, median_by_launch, wall_rate
 from prl.measuring.estimates import ERROR, typical
+from prl.report.estimates.measured import as_disturbed
 from prl.report.records import describe_machine
 from prl.statistics import Estimate
-
-
-def _estimate(values: Mapping[int, float]) -> Estimate | None:
-    return typical(list(values.values()), error=ERROR) if values else None
 
 
 class Samples:
@@ -47,20 +44,29 @@ class Samples:
     def _by_launch(self, name: str, quantity: Callable[[Result], float]) -> dict[int, float]:
         return median_by_launch(self._results[name], map(quantity, self._results[name]))
 
+    def _estimate(self, values: Mapping[int, float], *names: str) -> Estimate | None:
+        """The typical one of the values, which come from these rows."""
+        if not values:
+            return None
+        estimate = typical(list(values.values()), error=ERROR)
+        programs = busy_programs(result for name in names for result in self._results[name])
+        return as_disturbed(estimate, programs) if programs else estimate
+
     def seconds(self, name: str) -> Estimate | None:
-        return _estimate(self._by_launch(name, wall_seconds))
+        return self._estimate(self._by_launch(name, wall_seconds), name)
 
     def rate(self, name: str) -> Estimate | None:
-        return _estimate(self._by_launch(name, wall_rate))
+        return self._estimate(self._by_launch(name, wall_rate), name)
 
     def speedup(self, name: str, baseline: str) -> Estimate | None:
         """The row's rate over the baseline's, in the same pass."""
         own = self._by_launch(name, wall_rate)
         other = self._by_launch(baseline, wall_rate)
-        return _estimate({launch: own[launch] / other[launch] for launch in own if launch in other})
+        ratios = {launch: own[launch] / other[launch] for launch in own if launch in other}
+        return self._estimate(ratios, name, baseline)
 
     def speedup_in_turns(self, name: str) -> Estimate | None:
         """The row's rate over that of the serial repetitions with which it took turns."""
         if not all(result.get(SERIAL_RATE) for result in self._results[name]):
             return None
-        return _estimate(self._by_launch(name, lambda result: wall_rate(result) / result[SERIAL_RATE]))
+        return self._estimate(self._by_launch(name, lambda result: wall_rate(result) / result[SERIAL_RATE]), name)

@@ -13,8 +13,10 @@ from scipy import special
 
 from prl.losses import ideal_speedup, losses_of
 from prl.measuring.estimates import ERROR, geometric_mean
+from prl.measuring.load_guard import disturbed_text
 from prl.records import is_unseeded, return_key
 from prl.report.estimates import checks
+from prl.report.estimates.disturbed import busy_programs, quiet_sides
 from prl.report.estimates.endings import error_of
 from prl.report.estimates.measured import Measured
 from prl.report.estimates.missed import with_misses
@@ -235,6 +237,10 @@ class Estimates:
 
     def _paired(self, declaration: Declaration, cells: list[str], sides: list[Runs]) -> tuple[list[Runs], float]:
         """The runs to use on each side of the comparison, and the significance level of its interval."""
+        kind = kind_of(declaration.quantity)
+        # Without some seeds, a time to a target would come from a biased sample.
+        if kind.depends_on == "timing" and not kind.from_returns:
+            sides = quiet_sides(self.records, cells, sides)
         if not _is_timing(declaration):
             return sides, ERROR
         return in_turns(*sides), error_of(self._plan, cells, sides)
@@ -260,10 +266,12 @@ class Estimates:
         return [quantity(run) == math.inf for run in runs.values()]
 
     def head_to_head(self, declaration: Declaration, subject: str, rival: str, among: int) -> Estimate | None:
-        """The subject's gain over any other configuration, without the checks of a declared row."""
+        """The subject's gain over any other configuration, without the checks of a declared row. None if disturbed."""
         sides, error = self._paired(
             declaration, [subject, rival], [self.records.runs[subject], self.records.runs[rival]]
         )
+        if kind_of(declaration.quantity).depends_on == "timing" and busy_programs(self.records, [subject, rival], sides):
+            return None
         above, below = sides[::-1] if declaration.inverse else sides
         quantity, _ = self._quantity(declaration, subject)
         return ratio_in_pairs(above, below, quantity, among, error)
@@ -316,6 +324,8 @@ class Estimates:
         if kind.from_returns and declaration.estimator != "of_pairs":
             measured = with_misses(measured, declaration, [self._missed(declaration, subject, runs) for runs in sides])
         faults = list(measured.faults)
+        if kind.depends_on == "timing":
+            faults += self._load_faults(cells, sides)
         if bound := self._bound(declaration, sides):
             faults += checks.bound_faults(estimate, bound)
         if baseline:
@@ -347,8 +357,16 @@ class Estimates:
 
         Unless it is `timed`, it counts as a learning figure, which another machine must repeat.
         """
-        measured = self._traced(estimate, [self.prefix + cell for cell in cells], timed)
+        full_names = [self.prefix + cell for cell in cells]
+        measured = self._traced(estimate, full_names, timed)
+        if timed:
+            sides = [self.records.runs.get(cell, {}) for cell in full_names]
+            measured = replace(measured, faults=(*measured.faults, *self._load_faults(full_names, sides)))
         return replace(measured, id=f"{name}:{'/'.join(cells)}", comparison=name, estimator="derived")
+
+    def _load_faults(self, cells: Sequence[str], sides: Sequence[Runs]) -> list[str]:
+        programs = busy_programs(self.records, cells, sides)
+        return [disturbed_text(programs)] if programs else []
 
     def _definition(self, cell: str) -> dict[str, Any]:
         return dict(self._plan.get("cells", {}).get(cell, {}))

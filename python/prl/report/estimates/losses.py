@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from prl.losses import Losses, beats_other_losses
+from prl.report.estimates.disturbed import quiet_sides
 from prl.report.estimates.measured import Measured
 from prl.report.estimates.pairing import Runs, in_turns, pairs_of
 from prl.report.records import RecordSet
@@ -27,10 +28,10 @@ def losses_in(estimates: ByComparison) -> Losses:
 
 def agreed_loss(records: RecordSet, estimates: ByComparison) -> str:
     """The key of the largest overhead, or '' unless the paired runs show that it exceeds every other."""
-    if not has_losses(estimates):
+    if not has_losses(estimates) or estimates["speedup"].is_disturbed:
         return ""
     speedup = estimates["speedup"]
     sides: list[Runs] = [records.runs[speedup.subject], records.runs[speedup.baseline]]
-    sides = in_turns(*sides)
+    sides = in_turns(*quiet_sides(records, speedup.cells, sides))
     largest = losses_in(estimates).largest
     return largest if beats_other_losses(largest, pairs_of(*sides)) else ""

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import math
+from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
+from prl.measuring.load_guard import DISTURBED, disturbed_text
 from prl.statistics import Estimate
 from prl.study.kinds import Dependence
 
@@ -40,11 +43,28 @@ class Measured(Estimate):
         )
 
     @property
+    def is_disturbed(self) -> bool:
+        return any(fault.startswith(DISTURBED) for fault in self.faults)
+
+    @property
+    def mark(self) -> str:
+        """The words with which the figure says that it decides nothing, or ''."""
+        if self.is_disturbed:
+            return DISTURBED
+        return FAILED_CHECK if self.faults else ""
+
+    @property
     def caveat(self) -> str:
-        if self.faults:
-            return f" ({FAILED_CHECK})"
+        if self.mark:
+            return f" ({self.mark})"
         return super().caveat or (f" ({100 - 5 / self.among:.4g} %)" if self.among > 1 else "")
 
 
-def faults_of(estimate: Estimate) -> tuple[str, ...]:
-    return estimate.faults if isinstance(estimate, Measured) else ()
+def mark_of(estimate: Estimate | None) -> str:
+    return estimate.mark if isinstance(estimate, Measured) else ""
+
+
+def as_disturbed(figure: Estimate | float, programs: Iterable[str]) -> Measured:
+    """Marks a timing that no study declares."""
+    plain = figure if isinstance(figure, Estimate) else Estimate(figure, math.nan, math.nan, 1)
+    return Measured(plain.value, plain.low, plain.high, plain.n, plain.confidence, faults=(disturbed_text(programs),))

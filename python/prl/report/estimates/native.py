@@ -21,6 +21,6 @@ def native_speedups(records: RecordSet) -> dict[str, Measured]:
             continue
         for row in estimates.rows(declaration):
             over_serial = (records.cell(row.baseline) or {}).get("workers") == 1
-            if over_serial and row.basis == "native" and row.n >= FEWEST and not row.oversubscribed:
+            if over_serial and row.basis == "native" and row.n >= FEWEST and not (row.oversubscribed or row.is_disturbed):
                 found.setdefault(row.subject, row)
     return found

@@ -129,7 +129,7 @@ def ranking_of(records: RecordSet, baseline: str, speedups: Sequence[Measured]) 
     excluded = {}
     for speedup in speedups:
         if speedup.faults:
-            excluded[speedup.subject] = "it failed a check"
+            excluded[speedup.subject] = "it was disturbed" if speedup.is_disturbed else "it failed a check"
         elif row := _ranked(records, speedup):
             rows[speedup.subject] = row
         else:

@@ -15,8 +15,11 @@ class Figure:
     draw: Callable[[], Any]  # returns a Canvas or a Matplotlib figure, or None if there is nothing to draw
     caption: str = ""  # a template may give another
 
-    def files(self) -> dict[str, bytes]:
-        """The figure's files by their paths in the report, or none if there is nothing to draw."""
+    def files(self, warning: str = "") -> dict[str, bytes]:
+        """The figure's files by their paths in the report, or none if there is nothing to draw.
+
+        A figure travels without its page, so it repeats the page's `warning`.
+        """
         # Matplotlib is imported here, so that tables and terminals do not wait for it.
         from prl.report.figures.canvas import Canvas
         from prl.report.figures.drawing import saved_forms, style
@@ -29,5 +32,7 @@ class Figure:
             for axes in canvas.panels:
                 if not axes.has_data() and not axes.get_xlabel():
                     axes.remove()  # a grid's last row may have panels to spare
+            if warning:
+                canvas.drawing.text(0.01, -0.01, warning, va="top", fontsize=9, style="italic")
             forms = saved_forms(canvas.drawing, fit=canvas.fit)
         return {f"figures/{self.name}.{suffix}": content for suffix, content in forms.items()}

@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 from matplotlib.axes import Axes
 
-from prl.report.estimates.measured import FAILED_CHECK, faults_of
+from prl.report.estimates.measured import mark_of
 from prl.report.figures.canvas import WIDE_INCHES, Canvas, new_canvas
 from prl.report.figures.drawing import BLACK, GREY, SLATE
 from prl.report.figures.user_style import TEXT_ROWS
@@ -82,7 +82,7 @@ def _draw_group(axes: Axes, heading: str, note: str, dots: Sequence[Dot], place:
     place = _write(axes, heading, place, _BOLD_LETTERS, weight="bold")
     place = _write(axes, note, place, style="italic") + 0.3
     for dot in dots:
-        label = f"{dot.label} ({FAILED_CHECK})" if faults_of(dot.estimate) else dot.label
+        label = f"{dot.label} ({mark})" if (mark := mark_of(dot.estimate)) else dot.label
         figures = str(number(dot.estimate))
         below = _write(axes, label, place, max(20, _LETTERS - len(figures)))
         _write(axes, figures, place, side="right")

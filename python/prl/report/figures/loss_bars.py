@@ -9,7 +9,6 @@ from matplotlib.ticker import MaxNLocator
 
 from prl.losses import LOSS_NAMES
 from prl.report.estimates.losses import LOSS_COMPARISONS, ByComparison, losses_in
-from prl.report.estimates.measured import FAILED_CHECK
 from prl.report.figures.canvas import WIDE_INCHES, Canvas, new_canvas
 from prl.report.figures.drawing import BLACK, GREY
 from prl.report.figures.stacked_bars import draw_bars, star_note, starred
@@ -75,7 +74,7 @@ def _draw_panel(axes: Axes, labels: Sequence[str], bars: Mapping[str, ByComparis
         axes.plot(losses_in(estimates).ideal, row, "|", color=BLACK, markersize=14, label="ideal speedup")
         _draw_loss_interval(axes, row, estimates)
         if speedup.faults:
-            _write(axes, FAILED_CHECK, (ends[row], row))
+            _write(axes, speedup.mark, (ends[row], row))
     return max(ends)
 
 

@@ -7,11 +7,9 @@ from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from itertools import chain
 from pathlib import Path
 from typing import Any
 
-from prl.measuring.load_guard import ignores_load, withheld_text
 from prl.report.records.archive import records_in, unpacked
 from prl.report.records.migrate import read_plan
 from prl.report.records.stored_studies import studies_in
@@ -21,7 +19,7 @@ from prl.study.planning.study import Study
 from prl.study.problem.modes import MOSTLY
 from prl.study.running.earlier_plan import origin_of, with_stale_calibrations
 from prl.study.running.freshness import RecordError, read_json, read_measurement
-from prl.study.running.unsound import may_be_withheld, withheld_for
+from prl.study.running.unsound import disturbed_by, may_be_disturbed
 
 Record = dict[str, Any]
 
@@ -37,7 +35,7 @@ class RecordSet:
     gpu_kernels: dict[str, Any] | None = None  # what experiments/gpu.sh has left
     folder: Path = Path()  # that holds the files, while the results are open
     stale: dict[str, str] = field(default_factory=dict)  # by cell whose records are an earlier plan's: the reason
-    withheld: dict[str, list[str]] = field(default_factory=dict)  # by record that is left out: the busy programs
+    disturbed: dict[str, dict[int, list[str]]] = field(default_factory=dict)  # like `runs`: the busy programs
 
     @cached_property
     def estimated(self) -> dict[str, Any]:
@@ -148,31 +146,26 @@ def _load_folder(folder: Path, read: Callable[[Path, str], Record]) -> RecordSet
         raise RecordError(f"{folder}/plan.json is missing: no records there; run `make reproduce` first")
     plan = with_stale_calibrations(read_plan(folder))
     runs: dict[str, dict[int, Record]] = {}
-    withheld: dict[str, list[str]] = {}
-    disturbed_cells: set[str] = set()
+    disturbed: dict[str, dict[int, list[str]]] = {}
     for run in plan["runs"]:
         path = folder / run["record"]
         if path.exists():
             record = read(path, run.get("kind", "train"))
             if share := plan["cells"].get(run["cell"], {}).get("blocking_share"):
                 record = _with_blocking(record, share)
-            if plan["cells"].get(run["cell"], {}).get("timed") and not ignores_load():
-                programs = withheld_for(record) if may_be_withheld(path) else []
+            if plan["cells"].get(run["cell"], {}).get("timed"):
+                programs = disturbed_by(record) if may_be_disturbed(path) else []
                 if programs := programs or run.get("calibration_disturbed_by", []):
-                    withheld[run["record"]] = programs
-                    disturbed_cells.add(run["cell"])
-                    continue
+                    disturbed.setdefault(run["cell"], {})[run["replicate"]] = programs
             runs.setdefault(run["cell"], {})[run["replicate"]] = record
     failed = gpu.stand_in_cells(plan, runs) | _failed_cells(plan, runs)
     whole = {cell: of_cell for cell, of_cell in runs.items() if cell not in failed}
-    # All rows give the same reason, so that pages can list them together.
-    without_timing = dict.fromkeys(disturbed_cells - whole.keys(), withheld_text(chain(*withheld.values())))
     return RecordSet(
         plan=plan,
         calibration=plan.get("calibration", {}),
         runs=whole,
-        missing=_missing_reasons(plan, set(whole), without_timing | failed),
-        withheld=withheld,
+        missing=_missing_reasons(plan, set(whole), failed),
+        disturbed=disturbed,
         optimum=_read_optimum(folder, plan),
         studies=studies_in(plan),
         gpu_kernels=gpu.read_kernels(folder),

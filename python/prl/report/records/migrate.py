@@ -229,7 +229,7 @@ def read_plan(folder: Path) -> Plan:
             _STEPS[version](plan, folder)
     except KeyError as error:
         raise RecordError(f"{path} is damaged (it lacks {error})") from error
-    return plan | {"schema_version": PLAN_VERSION}
+    return plan | {"schema_version": PLAN_VERSION} | ({"migrated": True} if plan["schema_version"] < PLAN_VERSION else {})
 
 
 def _tables_in(value: Any) -> list[dict[str, Any]]:

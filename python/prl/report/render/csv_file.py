@@ -1,6 +1,7 @@
 """A table as CSV, with the page's labels and figures.
 
-A column X with intervals comes with X_low, X_high, X_confidence and X_n. A unit stands in the heading.
+A column X with intervals comes with X_low, X_high, X_confidence and X_n. One with a figure that decides
+nothing comes with X_mark. A unit stands in the heading.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ import io
 import math
 import re
 
+from prl.report.estimates.measured import mark_of
 from prl.report.numbers import Number, is_unreached
 from prl.report.tables import Cell, Table, number_in
 from prl.statistics import ROUGH
@@ -66,6 +68,9 @@ def _columns(heading: str, cells: list[Cell]) -> list[list[str]]:
         fields = [_text(cell), "", "", "", ""] if found is None else _fields(found, is_scaled)
         for column, field in zip(columns, fields, strict=False):
             column.append(field)
+    marks = [mark_of(found.estimate if found else None) for found in map(number_in, cells)]
+    if any(marks):
+        columns.append([_text(f"{heading}_mark"), *marks])
     return columns
 
 

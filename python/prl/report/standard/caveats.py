@@ -29,6 +29,7 @@ def of_time(group: Group, cell: Cell) -> list[str]:
     if not (group.timed and cell.runs):
         return []
     applies = {
+        "disturbed": any(estimate.is_disturbed for estimate in cell.estimates.values()),
         "oversubscribed": cell.oversubscribed,
         "emulated": cell.emulated,
         "out of turn": any(OUT_OF_TURN in estimate.faults for estimate in cell.estimates.values()),
@@ -60,7 +61,8 @@ def of_learning(group: Group, cell: Cell) -> list[str]:
         "unknown unit": cell.lacks_unit,
         "partly logged": "held_seconds" in cell.estimates and cell.is_partly_reported,
     }
-    return [*of_time(group, cell), *_true(applies)]
+    # A disturbed time says so itself, and the returns beside it are sound.
+    return [*(caveat for caveat in of_time(group, cell) if caveat != "disturbed"), *_true(applies)]
 
 
 def _is_resized(cell: Cell, baseline: Cell) -> bool:

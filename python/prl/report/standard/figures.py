@@ -69,8 +69,9 @@ def phases_figure(training: Training) -> Canvas | None:
     parts = {phase: [run.phases[phase] for run in runs] for phase in runs[0].phases}
     draw_bars(axes, [legend_label(run.label) for run in runs], parts)
     for place, run in enumerate(runs):
-        if run.speedup and not run.speedup.faults:
-            axes.text(run.seconds, place, f" {run.speedup.value:.2f}\N{MULTIPLICATION SIGN}", va="center")
+        if run.speedup:
+            mark = run.speedup.caveat if run.speedup.mark else ""
+            axes.text(run.seconds, place, f" {run.speedup.value:.2f}\N{MULTIPLICATION SIGN}{mark}", va="center")
     emulated = any(run.cell.emulated for run in runs)
     axes.set_xlabel("seconds from launch to exit" + (", under an emulated cost" if emulated else ""))
     canvas.legend(columns=len(parts))

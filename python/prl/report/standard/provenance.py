@@ -7,7 +7,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable
 
 from prl.records import COMMAND, Record
-from prl.report.estimates.measured import Measured
+from prl.report.estimates.measured import FAILED_CHECK, Measured
 from prl.report.records import RecordSet
 from prl.report.results import StudyResults
 from prl.report.tables import Code, Row, Table
@@ -75,7 +75,7 @@ def missing_records(records: RecordSet, only: str = "") -> list[str]:
     """The planned records that are absent from configurations which have other runs."""
     missing = []
     for run in records.plan["runs"]:
-        present = run["record"] not in records.withheld and records.runs.get(run["cell"])
+        present = records.runs.get(run["cell"])
         if present and run["replicate"] not in present and only in ("", records.study_of(run["cell"])):
             missing.append(run["record"])
     return missing
@@ -86,10 +86,10 @@ def failed_cells(study: StudyResults) -> list[str]:
     return list(dict.fromkeys(run["cell"] for run in _planned_runs(study) if run["record"] in failures))
 
 
-def withheld_runs(records: RecordSet, only: str = "") -> list[list[str]]:
-    """The programs that disturbed each run whose timing is withheld, in the study `only` or in all."""
-    runs = [run for run in records.plan["runs"] if run["record"] in records.withheld]
-    return [records.withheld[run["record"]] for run in runs if only in ("", records.study_of(run["cell"]))]
+def disturbed_runs(records: RecordSet, only: str = "") -> list[list[str]]:
+    """The programs that disturbed each run of the study `only`, or of all."""
+    cells = [cell for cell in records.disturbed if only in ("", records.study_of(cell))]
+    return [programs for cell in cells for programs in records.disturbed[cell].values()]
 
 
 def runs_on_unequal_cores(records: RecordSet, cells: Iterable[str]) -> int:
@@ -101,7 +101,9 @@ def runs_on_unequal_cores(records: RecordSet, cells: Iterable[str]) -> int:
 
 
 def failed_checks(estimates: Iterable[Measured]) -> Table:
-    rows = [Row([Code(found.id), found.value, "; ".join(found.faults)]) for found in estimates if found.faults]
+    """Without the disturbed timings, which a page's warning explains together."""
+    failed = [found for found in estimates if found.mark == FAILED_CHECK]
+    rows = [Row([Code(found.id), found.value, "; ".join(found.faults)]) for found in failed]
     return Table("failed_checks", ("estimate", "value", "fault"), rows, "Estimates that fail a check")
 
 

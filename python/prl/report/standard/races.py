@@ -29,7 +29,7 @@ def doubt_of_steps(group: Group) -> str:
 def obstacle(speedup: Measured) -> str:
     """What keeps a speedup from naming a winner, or ''."""
     if speedup.faults:
-        return "failed check"
+        return speedup.mark
     if speedup.oversubscribed and speedup.quantity != "steps_to_target":
         return "oversubscribed"
     return "few runs" if speedup.n < FEWEST else ""

@@ -69,6 +69,10 @@ class WholeRun:
         return self.cell.estimates.get("run_speedup") if is_comparable else None
 
     @property
+    def mark(self) -> str:
+        return (self.speedup or self.cell.estimates["run_seconds"]).mark
+
+    @property
     def limit(self) -> Measured | None:
         return self.cell.estimates.get("run_limit")
 
@@ -116,6 +120,18 @@ class Training:
         """The baseline and the runs with a sound speedup, beginning with the fastest."""
         sound = [run for run in self.runs if run.cell is self.baseline or (run.speedup and not run.speedup.faults)]
         return sorted(sound, key=lambda run: run.seconds)
+
+    @property
+    def is_disturbed(self) -> bool:
+        """Whether other programs have left it without a ranking."""
+        return len(self.ranked) < 2 and any(run.speedup and run.speedup.is_disturbed for run in self.runs)
+
+    @property
+    def best(self) -> WholeRun:
+        """The fastest ranked run, or else the fastest disturbed one."""
+        if not self.is_disturbed:
+            return self.ranked[0]
+        return min((run for run in self.runs if run.speedup), key=lambda run: run.seconds)
 
     @property
     def close_to_fastest(self) -> list[WholeRun]:

@@ -9,24 +9,23 @@ from pathlib import Path
 _CPUS = Path("/sys/devices/system/cpu")
 
 
-def _core_of(cpu: int) -> str:
-    try:
-        return (_CPUS / f"cpu{cpu}/topology/thread_siblings_list").read_text(encoding="ascii")
-    except OSError:
-        return str(cpu)
-
-
 @cache
-def physical_cores(cpus: frozenset[int]) -> int:
-    return len(set(map(_core_of, cpus)))
+def siblings_of(cpu: int) -> tuple[int, ...]:
+    """All hardware threads of the CPU's core, itself included."""
+    try:
+        ranges = (_CPUS / f"cpu{cpu}/topology/thread_siblings_list").read_text(encoding="ascii").split(",")
+    except OSError:
+        return (cpu,)
+    ends = [list(map(int, text.split("-"))) for text in ranges]
+    return tuple(sibling for numbers in ends for sibling in range(numbers[0], numbers[-1] + 1))
 
 
 def cpus_of_separate_cores(count: int) -> list[int]:
     """The first `count` usable CPUs, with a core's second hardware thread only after every core's first."""
     usable = sorted(os.sched_getaffinity(0))
-    first_of_core: dict[str, int] = {}
+    first_of_core: dict[tuple[int, ...], int] = {}
     for cpu in usable:
-        first_of_core.setdefault(_core_of(cpu), cpu)
+        first_of_core.setdefault(siblings_of(cpu), cpu)
     firsts = list(first_of_core.values())
     others = [cpu for cpu in usable if cpu not in firsts]
     return (firsts + others)[:count]

@@ -28,7 +28,7 @@ from prl.study.running.progress import Progress
 from prl.study.running.retaken_turns import has_same_turns, replace_disturbed_turns
 from prl.study.running.scratch import Scratch
 from prl.study.running.sittings import compared_cells, to_repeat
-from prl.study.running.unsound import LOST_WORKER, lost_a_worker, withheld_for
+from prl.study.running.unsound import LOST_WORKER, disturbed_by, lost_a_worker
 from prl import core_distance
 from prl.core_distance import CoreDistance
 from prl.launcher import BenchmarkError, Child
@@ -60,7 +60,7 @@ def _busy_threads(run: Run) -> int:
     return max(threads_of_options(dict(run.cell.options)), run.cell.ranks, int(run.cell.copies))
 
 
-def _load_fields(usages: Sequence[Usage], disturbed_by: Sequence[str]) -> dict[str, Any]:
+def _load_fields(usages: Sequence[Usage], programs: Sequence[str]) -> dict[str, Any]:
     """What a record keeps of the load during its timed spans."""
     seconds = sum(usage.seconds for usage in usages)
     if not seconds:
@@ -68,7 +68,7 @@ def _load_fields(usages: Sequence[Usage], disturbed_by: Sequence[str]) -> dict[s
     fields = {"steal": round(sum(usage.steal * usage.seconds for usage in usages) / seconds, 3)}
     if seconds >= _LOAD_AT_LEAST_SECONDS:
         fields["other_load"] = round(sum(usage.other_load * usage.seconds for usage in usages) / seconds, 3)
-    return {**fields, "disturbed_by": list(disturbed_by)}
+    return {**fields, "disturbed_by": list(programs)}
 
 
 @dataclass
@@ -88,7 +88,7 @@ class Execution:
     repeats_passes: bool = False  # so that each is from one sitting
     sitting: str = field(default_factory=lambda: datetime.now(UTC).isoformat())
     waits: bool = True  # for a quiet moment, and to time again what other programs have disturbed
-    _withheld: set[str] = field(default_factory=set)  # records of this call that other programs have disturbed
+    _disturbed: set[str] = field(default_factory=set)  # records of this call that other programs have disturbed
     _lost_workers: set[str] = field(default_factory=set)  # records of the runs that were repeated for a lost worker
     first_pass_was_cut: bool = False  # by the deadline, so the same budget would get no further
     _whole_runs: dict[str, Launch] = field(default_factory=dict)  # by record: the whole trainings that take turns now
@@ -150,11 +150,11 @@ class Execution:
             if stage.budget_seconds:
                 progress.dropped(budget_key(stage))
 
-    def time_withheld_again(self, stages: Sequence[Stage], progress: Progress) -> None:
+    def time_disturbed_again(self, stages: Sequence[Stage], progress: Progress) -> None:
         """Repeats this call's disturbed runs, if the programs that disturbed them have come to rest meanwhile."""
-        runs = [run for stage in stages for run in stage.runs if run.record in self._withheld]
+        runs = [run for stage in stages for run in stage.runs if run.record in self._disturbed]
         due = {run.record for run in runs if not self._too_late_for(run) and load_guard.GUARD.is_quiet(_busy_threads(run))}
-        if not self.waits or not due:
+        if not self.waits or not due or load_guard.ignores_load():
             return
         for run in runs:
             if run.record in due:
@@ -163,9 +163,6 @@ class Execution:
         # As a further sitting, it also repeats the other run of each pair.
         self.sitting = datetime.now(UTC).isoformat()
         self.run_stages([replace(stage, budget_seconds=0.0) for stage in stages], due, progress)
-        # The earlier record of a repeat that the deadline has cut stays in the plan, for its digest.
-        for record in due:
-            self.postponed.pop(record, None)
 
     def _series_of(self, stage: Stage, due: set[str], progress: Progress) -> Series[str, Any]:
         if any(run.turn_rounds for run in stage.runs):
@@ -196,9 +193,6 @@ class Execution:
             for run in runs:
                 if not run.turn_rounds:
                     self._run_alone(run, progress)
-            # The earlier record of a repeat that the deadline has cut stays in the plan.
-            for run in repeats:
-                self.postponed.pop(run.record, None)
             return True
 
         return Series(take, {stage.title: max(run.replicate for run in stage.runs)})
@@ -236,15 +230,15 @@ class Execution:
             records = {}
             seconds = 0.0
             for run, launch in launches.items():
-                if launch.is_withheld:
+                if launch.needs_repeat:
                     if load_guard.GUARD.may_repeat(launch.cores, launch.seconds, lambda: self._seconds_to_wait() - seconds):
-                        records[run] = self._written(run)
+                        records[run] = self._stored(run, self.running)
                         seconds += launch.seconds
             records = {run: record for run, record in records.items() if record}
             if not records:
                 return
             for run, again in self._take_turns(list(records), taking).items():
-                record, record_again = records[run], {} if again.failure else self._written(run)
+                record, record_again = records[run], {} if again.failure else self._stored(run, self.running)
                 if record_again and not has_same_turns(launches[run], record, again, record_again):
                     launches[run] = again
                     continue
@@ -252,10 +246,10 @@ class Execution:
                     replace_disturbed_turns(launches[run], record, again, record_again, taking.rounds)
                 write_json(self.running / run.record, record)
 
-    def _written(self, run: Run) -> dict[str, Any]:
-        """The record that a run has just written, or an empty one if it gives no result. _accept() says why."""
+    def _stored(self, run: Run, folder: Path | None = None) -> dict[str, Any]:
+        """The run's record in `folder` or among the finished ones, or an empty one if that gives no result."""
         try:
-            record = read_measurement(self.running / run.record, run.record_kind)
+            record = read_measurement((folder or self.records) / run.record, run.record_kind)
         except RecordError:
             return {}
         return {} if lost_a_worker(record) else record
@@ -308,8 +302,7 @@ class Execution:
         for run, seconds in repeats.items():
             progress.added(run.record, seconds, "repeats")
             self._run_alone(run, progress)
-            # The earlier record of a repeat that the deadline has cut stays in the plan.
-            if self.postponed.pop(run.record, None) or run.record in self.failures:
+            if self._too_late_for(run) or run.record in self.failures:
                 return
 
     def with_further_runs(self, stage: Stage) -> Stage:
@@ -379,7 +372,9 @@ class Execution:
         if run.cell.name in self.failed_cells:
             self.failures[run.record] = self.failed_cells[run.cell.name]
         elif self._too_late_for(run) or time.monotonic() + pass_seconds >= self.deadline:
-            self.postponed[run.record] = run.cell.name
+            # A repeat that the deadline cuts leaves its earlier record in the plan.
+            if not self._stored(run):
+                self.postponed[run.record] = run.cell.name
         else:
             return False
         self._settled.add(run.record)
@@ -522,10 +517,12 @@ class Execution:
             written.write_text(json.dumps(record | shared), encoding="utf-8")
         if seen:
             append_fields(written, seen)
+        self._disturbed.discard(run.record)
+        if seen and seen.get("disturbed_by"):
+            self._disturbed.add(run.record)
+            if (earlier := self._stored(run)) and not disturbed_by(earlier):
+                return ""  # A disturbed timing never replaces a quiet one.
         final = self.records / run.record
         written.replace(final)
-        self._withheld.discard(run.record)
-        if withheld_for(seen or {}):
-            self._withheld.add(run.record)
         remove_stale(final, self.kept)
         return ""

@@ -20,10 +20,11 @@ from typing import Any
 
 from prl.errors import Error
 from prl.input_file import chunks_of
+from prl.measuring.load_guard import ignores_load
 from prl.output_file import replace_file
 from prl.records import load_record
 from prl.study.running.field_types import wrong_field
-from prl.study.running.unsound import lost_a_worker, withheld_for
+from prl.study.running.unsound import disturbed_by, lost_a_worker
 
 _HASH_LENGTH = 10
 
@@ -107,7 +108,7 @@ def is_fresh(path: Path, identity: dict[str, Any], kind: str = "train") -> bool:
         return False
     record = read_measurement(path, kind)
     check_provenance(path, record, identity)
-    return not withheld_for(record) and not lost_a_worker(record)
+    return not lost_a_worker(record) and (ignores_load() or not disturbed_by(record))
 
 
 def remove_stale(path: Path, kept: Container[str] = ()) -> None:

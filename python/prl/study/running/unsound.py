@@ -1,4 +1,4 @@
-"""Finished runs that give no result: other programs have disturbed their timing, or a lost worker their learning."""
+"""Finished runs that should be repeated: other programs have disturbed their timing, or a lost worker their learning."""
 
 from __future__ import annotations
 
@@ -8,14 +8,13 @@ from pathlib import Path
 
 from prl.input_file import RESULT, read_bytes
 from prl.machine_load import lost_cores
-from prl.measuring.load_guard import ignores_load
 from prl.records import Record
 
 LOST_WORKER = "a worker ended early, so the run did not learn what its seed gives"
 # A record without `disturbed_by` has only the coarse `other_load`, which needs these limits.
 _MOST_LOST_CORES = 0.2
 _LEAST_LOST_SECONDS = 0.3
-_UNNAMED = "their names were not recorded"
+UNNAMED = "their names were not recorded"
 _SIGN_OF_LOAD = re.compile(rb'"(?:disturbed_by":\s*\[\s*"|other_load":\s*(?:0\.[1-9]|1))')
 
 
@@ -32,16 +31,14 @@ def _is_disturbed_by_share(record: Record) -> bool:
     return lost > _MOST_LOST_CORES and lost * record.get("wall_seconds", math.inf) > _LEAST_LOST_SECONDS
 
 
-def withheld_for(record: Record) -> list[str]:
-    """The programs that have disturbed the run's timing. It is empty if the timing counts."""
-    if ignores_load():
-        return []
+def disturbed_by(record: Record) -> list[str]:
+    """The programs that have disturbed the run's timing. It is empty if the timing was quiet."""
     if "disturbed_by" in record or "other_load" not in record:
         return list(record.get("disturbed_by", ()))
-    return [_UNNAMED] if _is_disturbed_by_share(record) else []
+    return [UNNAMED] if _is_disturbed_by_share(record) else []
 
 
-def may_be_withheld(path: Path) -> bool:
+def may_be_disturbed(path: Path) -> bool:
     """Searches a record's text, since a page would take far longer if it parsed the runs of all other studies."""
     return bool(_SIGN_OF_LOAD.search(read_bytes(path, RESULT)))
 

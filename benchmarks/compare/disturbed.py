@@ -6,8 +6,10 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from benchmarks.compare.entrants import Taken
-from benchmarks.compare.lines import Line, missing
-from prl.measuring.load_guard import ignores_load, withheld_text
+from benchmarks.compare.lines import Line
+from prl.measuring.load_guard import disturbed_text
+from prl.report.estimates.measured import as_disturbed
+from prl.report.numbers import Number
 
 
 def _work_of(name: str) -> str:
@@ -20,7 +22,7 @@ def _disturbed_passes(taken: Sequence[Taken], work: str) -> dict[int, list[str]]
     passes = {}
     for entrant in taken:
         for index, sample in enumerate(entrant.samples):
-            if _work_of(entrant.work) == _work_of(work) and sample.get("disturbed_by") and not ignores_load():
+            if _work_of(entrant.work) == _work_of(work) and sample.get("disturbed_by"):
                 passes[index] = sample["disturbed_by"]
     return passes
 
@@ -34,15 +36,23 @@ def undisturbed(taken: Sequence[Taken]) -> list[Taken]:
     return kept
 
 
+def _marked(line: Line, programs: list[str]) -> Line:
+    def marked(figure: Number | None) -> Number | None:
+        return figure and replace(figure, estimate=as_disturbed(figure.estimate or figure.value, programs))
+
+    ratio = line.ratio and as_disturbed(line.ratio, programs)
+    remark = disturbed_text(programs) if ratio else line.remark
+    return replace(line, own=marked(line.own), other=marked(line.other), ratio=ratio, remark=remark, busy=programs)
+
+
 def undisturbed_lines(taken: Sequence[Taken], judge: Callable[[Sequence[Taken]], list[Line]]) -> list[Line]:
-    """The lines of the undisturbed passes. Those of a work that has none give the reason in place of their figures."""
+    """The lines of the undisturbed passes. A work that has none keeps all its passes, and its figures are marked."""
     pairs = list(zip(taken, undisturbed(taken), strict=True))
-    lost_works = {_work_of(whole.work) for whole, kept in pairs if whole.samples and not kept.samples}
-    # A judge needs samples to name a work's lines.
-    lines = judge([whole if _work_of(whole.work) in lost_works else kept for whole, kept in pairs])
-    for work in lost_works:
-        reason = withheld_text(name for names in _disturbed_passes(taken, work).values() for name in names)
+    disturbed_works = {_work_of(whole.work) for whole, kept in pairs if whole.samples and not kept.samples}
+    lines = judge([whole if _work_of(whole.work) in disturbed_works else kept for whole, kept in pairs])
+    for work in disturbed_works:
+        programs = [name for names in _disturbed_passes(taken, work).values() for name in names]
         for place, line in enumerate(lines):
             if _work_of(line.work).startswith(work):
-                lines[place] = missing(line.work, line.peer, reason)
+                lines[place] = _marked(line, programs)
     return lines
