@@ -83,9 +83,9 @@ def speedup_table(study: StudyResults) -> Table:
     rows = []
     for algorithm in algorithms_of(study):
         serial = algorithm.serial
-        seconds = numbers.fixed(serial.estimates["run_seconds"].value, 1)
+        seconds = numbers.fixed(serial.estimates["run_seconds"], 1, interval=False)
         speedups = [numbers.fixed(run.speedup if (run := algorithm.runs.get(mode)) else None, 2) for mode in _MODES]
-        share = numbers.percent(algorithm.collecting_share)
+        share = numbers.percent(serial.estimates["stepping_share"], interval=False)
         rows.append(Row([algorithm.name, serial.settings["env"], seconds, share, *speedups]))
     columns = ("algorithm", "task", "serial seconds", "time spent collecting", *_MODES)
     return Table("speedup", columns, rows).without_empty_columns()
@@ -115,7 +115,7 @@ def convergence_table(study: StudyResults) -> Table:
             algorithm.target_source,
             numbers.whole(to_target.value) if to_target and training.holds_target else "missed",
             numbers.whole(serial.estimates["run_steps"].value),
-            numbers.percent(serial.estimates["evaluating_share"].value),
+            numbers.percent(serial.estimates["evaluating_share"], interval=False),
             serial.configuration["evaluation"]["episodes"],
             *_fresh_return(study, serial),
             training.digests[0] if algorithm.is_exact else "not the same",

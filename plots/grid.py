@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from statistics import median
 
 from prl.modes import BY_NETWORK, FIVE_MODES, MODES
@@ -215,8 +215,15 @@ def traffic(grid: Grid, point: Point, quantity: str = "transfer_share") -> float
     return median(values) if values else None
 
 
+def transfer_share(grid: Grid, point: Point) -> numbers.Number:
+    share = traffic(grid, point)
+    # It has the speedup's mark, since both come from the same timings.
+    estimate = None if share is None else replace(point.speedup, value=share)
+    return numbers.percent(estimate if point.speedup.is_disturbed else share, interval=False)
+
+
 def transfer_share_table(grid: Grid) -> Table:
-    rows = _mode_rows(grid, grid.modes, lambda point: numbers.percent(traffic(grid, point)))
+    rows = _mode_rows(grid, grid.modes, lambda point: transfer_share(grid, point))
     return Table("transfer_shares", ["mode", *grid.groups], list(rows))
 
 

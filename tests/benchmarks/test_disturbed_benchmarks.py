@@ -7,14 +7,16 @@ import pytest
 from scripted_load import ScriptedLoad, never_rests
 
 from benchmarks.compare import fastest
+from benchmarks.compare.disturbed import undisturbed_lines
 from benchmarks.compare.entrants import OURS, Taken
-from benchmarks.compare.withheld import undisturbed_lines
 from prl import interleave
 from prl.bench import passes, serial_turns
 from prl.bench.programs import Benchmark
-from prl.bench.speedup import SERIAL_RATE, summarise
-from prl.bench.table import not_run
+from prl.bench.results import busy_programs
+from prl.bench.speedup import SERIAL_RATE, status_of_load, summarise
+from prl.bench.table import benchmark_table
 from prl.core_distance import CoreDistance, Look
+from prl.report.estimates.measured import mark_of
 
 SERIAL, THREADS, MPI = (
     Benchmark(Path("rounds"), f"ppo/round/{mode}")
@@ -23,18 +25,19 @@ SERIAL, THREADS, MPI = (
 
 
 def document_of(rows, rate=1.0):
-    return {"context": {}, "benchmarks": [{"name": row.name, "real_time": 1.0, "steps/s": rate} for row in rows]}
+    return {"context": {}, "benchmarks": [{"name": row.name, "real_time": 1.0, "time_unit": "s", "steps/s": rate} for row in rows]}
 
 
-@pytest.mark.parametrize(("others", "measured"), [(never_rests, [SERIAL]), (lambda now: now < 3, [SERIAL, THREADS])])
-def test_a_disturbed_launch_is_repeated_row_by_row(monkeypatch, others, measured):
+@pytest.mark.parametrize(("others", "marks"), [(never_rests, ["", "disturbed"]), (lambda now: now < 3, ["", ""])])
+def test_a_disturbed_launch_is_repeated_row_by_row_or_marked(monkeypatch, others, marks):
     ScriptedLoad(monkeypatch, others)
     monkeypatch.setattr(passes, "run_launch", lambda rows, *_: document_of(rows))
     launched = passes.Launched()
     launched.run([SERIAL, THREADS], [])
-    summary = summarise(launched.results)
-    assert [row["name"] for row in summary if "steps/s" in row] == [row.name for row in measured]
-    assert ("browser" in str(not_run(summary))) == (THREADS not in measured) and not launched.failures
+    table = benchmark_table("rounds", summarise(launched.results))
+    assert [mark_of(time.estimate) for time in table.column("shortest time")] == marks
+    assert mark_of(table.column("speedup")[1]) == marks[1] and not launched.failures
+    assert status_of_load(launched.results) == any(marks)
 
 
 @pytest.mark.parametrize("disturbed_launches", [1, 100])
@@ -47,7 +50,7 @@ def test_a_disturbed_row_takes_turns_with_its_serial_row_again(monkeypatch, dist
         timed = {}
         for row in group:
             busy = ["browser"] if row == MPI and len(groups) <= disturbed_launches else []
-            launch = SimpleNamespace(is_withheld=bool(busy), disturbed_by=busy, cores=2, seconds=1.0)
+            launch = SimpleNamespace(needs_repeat=bool(busy), disturbed_by=busy, cores=2, seconds=1.0)
             timed[row] = launch, document_of([row], rate=len(groups))
         return timed
 
@@ -55,7 +58,8 @@ def test_a_disturbed_row_takes_turns_with_its_serial_row_again(monkeypatch, dist
     timed = serial_turns.time_in_turns([SERIAL, THREADS, MPI], 1, 0.1, 10.0, quiet=True)
     assert groups[:2] == [[SERIAL, THREADS, MPI], [SERIAL, MPI]]
     assert timed[THREADS]["benchmarks"][0][SERIAL_RATE] == 1
-    assert timed[MPI]["benchmarks"][0].get(SERIAL_RATE) == (2 if disturbed_launches == 1 else None)
+    assert timed[MPI]["benchmarks"][0][SERIAL_RATE] == len(groups)
+    assert bool(busy_programs(timed[MPI]["benchmarks"])) == (disturbed_launches > 1)
 
 
 @pytest.mark.parametrize(("others", "marks"), [(never_rests, ("browser",)), (lambda now: now < 3, ())])
@@ -67,8 +71,7 @@ def test_a_comparisons_sample_is_taken_again_or_marked(monkeypatch, others, mark
     assert [sample["disturbed_by"] for sample in samples["ours"]] == [marks] * 2
 
 
-def test_both_sides_lose_a_disturbed_pass_and_a_work_without_any_has_no_figure(monkeypatch):
-    monkeypatch.delenv("PRL_IGNORE_LOAD")
+def test_both_sides_lose_a_disturbed_pass_and_a_work_without_any_is_marked():
     disturbed = {"rate": 1.0, "disturbed_by": ["browser"]}
     taken = [
         Taken("one", OURS, "", [], [{"rate": 99.0}, {"rate": 20.0}]),
@@ -78,4 +81,5 @@ def test_both_sides_lose_a_disturbed_pass_and_a_work_without_any_has_no_figure(m
     ]
     one, two = undisturbed_lines(taken, lambda kept: fastest.judge(kept, "peer"))
     assert (one.ratio.value, one.ratio.n) == (pytest.approx(2), 1)
-    assert (two.own, two.other, two.ratio) == (None, None, None) and "browser" in two.remark
+    assert (two.ratio.n, mark_of(two.ratio), mark_of(two.own.estimate)) == (2, "disturbed", "disturbed")
+    assert "browser" in two.remark and not mark_of(one.ratio)

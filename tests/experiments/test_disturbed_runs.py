@@ -1,5 +1,6 @@
 """Studies beside other programs, and runs that lose a worker."""
 
+import csv
 import json
 from dataclasses import replace
 from pathlib import Path
@@ -11,10 +12,12 @@ from small_task import FinishedChild, small_task, status_of, task_of
 
 from prl.measuring.turn_taking import TurnTaking
 from prl.report.records import load_records
+from prl.report.standard.whole_runs import trainings_of
+from prl.report.writing import opened, write_report
 from prl.study import reproduce
 from prl.study.planning.study import load_study
 from prl.study.running import execution
-from prl.study.running.unsound import lost_a_worker, withheld_for
+from prl.study.running.unsound import disturbed_by, lost_a_worker
 
 STUDY = """
 options = { algorithm = "a2c", env = "CartPole-v1", steps = 800 }
@@ -41,7 +44,7 @@ def call(tmp_path, monkeypatch):
     """Gives the workers of each run that it has started, and the report's records."""
     task = small_task(tmp_path, [])
 
-    def execute(profile="default", text=STUDY, change=lambda record: None):
+    def execute(profile="default", text=STUDY, change=lambda record: None, **settings):
         started = []
 
         class Child(FinishedChild):
@@ -56,7 +59,7 @@ def call(tmp_path, monkeypatch):
 
         monkeypatch.setattr(execution, "Child", Child)
         study = load_study(Path("mine.toml"), source=text)
-        reproduce.run_task(replace(task, studies=(study,), profile=replace(task.profile, name=profile)))
+        reproduce.run_task(replace(task, studies=(study,), profile=replace(task.profile, name=profile), **settings))
         return started, load_records(task.records)
 
     return execute
@@ -65,23 +68,41 @@ def call(tmp_path, monkeypatch):
 def test_a_disturbed_run_is_timed_again_at_once(call, monkeypatch):
     ScriptedLoad(monkeypatch, lambda now: float(1 < now < 3))
     started, records = call()
-    assert started == [1, 2, 2, 2, 1] and not records.withheld
+    assert started == [1, 2, 2, 2, 1] and not records.disturbed
     assert call()[0] == []
 
 
-def test_only_the_rows_that_lack_cores_are_withheld_and_the_next_call_times_them(call, monkeypatch):
+def test_only_the_rows_that_lack_cores_are_disturbed_and_the_next_call_times_them(call, monkeypatch):
     load = ScriptedLoad(monkeypatch, never_rests)
     _, records = call()
-    assert list(records.runs) == ["mine.speed-serial"] and "browser" in records.missing["mine.speed-two"]
+    assert records.disturbed == {"mine.speed-two": {1: ["browser"], 2: ["browser"]}}
+    assert len(records.runs["mine.speed-two"]) == 2
     load.others = lambda _: 0.0
     started, records = call()
-    assert started.count(2) == 2 and len(records.runs["mine.speed-two"]) == 2
+    assert started.count(2) == 2 and not records.disturbed
+
+
+def test_a_disturbed_repeat_never_replaces_a_quiet_record(call, monkeypatch, tmp_path):
+    load = ScriptedLoad(monkeypatch, lambda _: 0.0)
+    call()
+    quiet = {path: path.read_bytes() for path in tmp_path.glob("records/mine.*")}
+    load.others = lambda _: 2.0
+    started, records = call(text=STUDY + "three = { collect = 'threads', workers = 2, envs = 4 }")
+    assert 1 in started and list(records.disturbed) == ["mine.speed-three"]
+    assert len(quiet) == 4 and all(path.read_bytes() == content for path, content in quiet.items())
+
+
+def test_a_disturbed_record_stays_in_the_report_if_no_time_is_left_to_repeat_it(call, monkeypatch):
+    ScriptedLoad(monkeypatch, never_rests)
+    call()
+    started, records = call(deadline=0.0)
+    assert started == [] and len(records.runs["mine.speed-two"]) == 2
 
 
 def test_a_spell_that_outlasts_the_patience_is_made_up_for_with_the_whole_pair(call, monkeypatch):
     ScriptedLoad(monkeypatch, lambda now: float(now < 22))
     _, records = call()
-    assert not records.withheld
+    assert not records.disturbed
     serial, two = (records.runs[f"mine.speed-{cell}"] for cell in ("serial", "two"))
     assert serial[1]["sitting"] == two[1]["sitting"] != two[2]["sitting"]
 
@@ -93,11 +114,11 @@ def test_smoke_runs_and_untimed_groups_never_wait(call, monkeypatch, profile, te
     load = ScriptedLoad(monkeypatch, lambda _: 2.0)
     started, records = call(profile, text)
     assert (len(started), load.waited) == (4, 0)
-    assert len(records.withheld) == (4 if profile == "smoke" else 0)
+    assert sum(map(len, records.disturbed.values())) == (4 if profile == "smoke" else 0)
 
 
 @pytest.mark.parametrize(
-    ("fields", "is_withheld"),
+    ("fields", "is_disturbed"),
     [
         ({"other_load": 0.16}, True),
         ({"other_load": 0.02}, False),
@@ -108,10 +129,9 @@ def test_smoke_runs_and_untimed_groups_never_wait(call, monkeypatch, profile, te
         ({"other_load": 0.16, "disturbed_by": []}, False),
     ],
 )
-def test_an_earlier_record_keeps_its_figures_unless_it_lacked_cores(monkeypatch, fields, is_withheld):
-    monkeypatch.delenv("PRL_IGNORE_LOAD")
+def test_an_earlier_record_is_disturbed_if_it_lacked_cores(fields, is_disturbed):
     record = {"machine": {"usable_cores": 2}, "configuration": {"workers": 2}} | fields
-    assert bool(withheld_for(record)) == is_withheld
+    assert bool(disturbed_by(record)) == is_disturbed
 
 
 def stopwatch_options(folder, text=STOPWATCH):
@@ -148,15 +168,61 @@ def test_a_long_training_keeps_its_figures_beside_a_program_that_rests(tmp_path,
     load = ScriptedLoad(monkeypatch, two_in_six, seconds=turn_seconds)
     assert not reproduce.run_task(task_of(*stopwatch_options(tmp_path, STOPWATCH.replace("640", "5120"))))
     records = load_records(tmp_path / "out/records")
-    assert load.waited and len(records.runs) == 2 and not records.withheld
+    assert load.waited and len(records.runs) == 2 and not records.disturbed
 
 
-def test_a_withheld_row_has_no_figure_in_any_file(tmp_path, monkeypatch, capsys, no_drawing):
+def estimates_in(folder):
+    return {row["id"]: row for row in json.loads((folder / "estimates.json").read_text())["estimates"]}
+
+
+@pytest.mark.parametrize("ignores_load", [False, True])
+def test_a_disturbed_figure_stands_with_its_mark_in_every_file(tmp_path, monkeypatch, capsys, ignores_load):
     ScriptedLoad(monkeypatch, never_rests)
+    if ignores_load:
+        monkeypatch.setenv("PRL_IGNORE_LOAD", "1")
+    assert status_of(*stopwatch_options(tmp_path)) == (0 if ignores_load else 1)
+    printed = capsys.readouterr()
+    last_lines = "".join(printed.err.splitlines()[-2:])
+    assert ("browser" in last_lines and "PRL_IGNORE_LOAD" in last_lines) != ignores_load
+    out = tmp_path / "out"
+    assert "browser" in printed.out and "(disturbed)" in printed.out and "(disturbed)" in (out / "report.md").read_text()
+    estimates = estimates_in(out)
+    speedup = estimates["mine.run_speedup:whole-threads/whole-serial"]
+    assert speedup["value"] > 0 and "browser" in str(speedup["faults"])
+    assert not estimates["mine.run_steps:whole-threads"]["faults"] + estimates["mine.run_seconds:whole-serial"]["faults"]
+    with (out / "tables/mine/whole.whole_runs.csv").open() as table:
+        assert [row["speedup_mark"] for row in csv.DictReader(table)] == ["", "disturbed"]
+    with opened(out) as results:
+        (training,) = trainings_of(results.studies["mine"])
+        assert [run.cell for run in training.ranked] == [training.baseline] and results.warning()
+
+
+def test_a_disturbed_seed_counts_for_learning_and_a_speed_comes_from_the_quiet_ones(tmp_path, no_drawing):
+    study = """
+    target_return = 15
+    options = { env = "CartPole-v1", preset = "fast", steps = "40k", evaluate-every = 1, evaluation-episodes = 2 }
+    groups.g = { replicates = 3, cells = { serial = {}, two = { collect = "threads", workers = 2 } } }
+    """
+    assert status_of(*stopwatch_options(tmp_path, study)) == 0
+    out = tmp_path / "out"
+    quiet = estimates_in(out)
+    path = next(out.glob("records/*g-two.2-*"))
+    path.write_text(json.dumps(json.loads(path.read_text()) | {"disturbed_by": ["browser"]}))
+    write_report(out, out)
+    busy = estimates_in(out)
+    assert busy.keys() == quiet.keys()
+    for name in ("last_return:g-two", "held_steps:g-two", "trajectories_bytes:g-two"):
+        assert busy[f"mine.{name}"] == quiet[f"mine.{name}"]
+    speedup, to_target = busy["mine.speedup:g-two/g-serial"], busy["mine.held_seconds:g-two"]
+    assert speedup["n"] == 2 and "browser" not in str(speedup["faults"])
+    assert to_target["n"] == 3 and "browser" in str(to_target["faults"])
+
+
+def test_the_estimates_of_a_renamed_configuration_go_with_its_records(tmp_path, no_drawing):
     assert status_of(*stopwatch_options(tmp_path)) == 0
-    assert "browser" in capsys.readouterr().out and "browser" in (tmp_path / "out/report.md").read_text()
-    (estimates,) = (tmp_path / "out").rglob("estimates.json")
-    assert "whole-serial" in estimates.read_text() and "whole-threads" not in estimates.read_text()
+    assert status_of(*stopwatch_options(tmp_path, STOPWATCH.replace("threads = {", "two = {"))) == 0
+    subjects = {row["subject"] for row in estimates_in(tmp_path / "out").values()}
+    assert subjects == {"mine.whole-serial", "mine.whole-two"}
 
 
 @pytest.mark.parametrize("text", [STUDY, STUDY.replace("rep", "timed = false\nrep")])
@@ -189,12 +255,12 @@ def test_a_lost_worker_spoils_only_a_run_with_one_result(order, should_repeat):
     assert lost_a_worker(record) == should_repeat
 
 
-def test_rows_whose_step_cost_comes_from_a_disturbed_calibration_are_withheld(tmp_path, monkeypatch):
+def test_rows_whose_step_cost_comes_from_a_disturbed_calibration_are_disturbed(tmp_path, monkeypatch):
     monkeypatch.setattr(execution, "Child", FinishedChild)
     task = small_task(tmp_path, ["as_is.serial", "wait.serial"])
     ScriptedLoad(monkeypatch, lambda now: 2.0 * (now < 1))
     reproduce.run_task(task)
     records = load_records(task.records)
-    assert list(records.runs) == ["as_is.serial"] and "browser" in records.missing["wait.serial"]
+    assert list(records.disturbed) == ["wait.serial"] and "wait.serial" in records.runs
     reproduce.run_task(task)
-    assert "wait.serial" in load_records(task.records).runs
+    assert not load_records(task.records).disturbed

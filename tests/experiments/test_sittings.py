@@ -6,11 +6,13 @@ import os
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
+from types import SimpleNamespace
 
 import pytest
 from small_task import FinishedChild, small_task
 
 from prl import machine_load
+from prl.measuring import load_guard
 from prl.study import reproduce
 from prl.study.planning.study import load_study
 from prl.study.running import execution
@@ -92,8 +94,9 @@ def test_a_repeat_that_is_cut_off_keeps_the_old_record(call):
 
 @pytest.mark.parametrize(("steal", "is_disturbed"), [(0.07, False), (0.45, True)])
 def test_the_load_is_stored_and_much_stolen_time_disturbs(call, monkeypatch, steal, is_disturbed):
-    usage = machine_load.Usage(10.0, 1.0, 0.02, 2, 2, steal=steal)
-    monkeypatch.setattr(machine_load.LoadWatch, "usage", lambda *_: usage)
+    usage = machine_load.Usage(10.0, 1.0, 0.02, 2, steal=steal)
+    monkeypatch.delenv("PRL_ASSUME_QUIET")
+    monkeypatch.setattr(load_guard, "TimingWatch", lambda: SimpleNamespace(usage=lambda *_: usage))
     record = call(STUDY)[1][0][0]
     assert (record["steal"], record["other_load"]) == pytest.approx((steal, steal + 0.01))
     assert bool(record["disturbed_by"]) == is_disturbed

@@ -116,11 +116,12 @@ def test_the_steal_is_the_mean_of_the_chosen_runs(records):
 
 
 @pytest.mark.parametrize("pattern", ["*serial.1-*", "*threads*", "*-*"])
-def test_the_pages_name_the_busy_programs_in_place_of_disturbed_runs(folder, monkeypatch, pattern):
-    monkeypatch.delenv("PRL_IGNORE_LOAD")
-    assert not load_records(folder).withheld
+def test_disturbed_runs_keep_every_table_and_figure_and_name_the_busy_programs(folder, pattern):
+    write_report(folder, folder.parent)
+    files = set(folder.parent.rglob("*"))
     for path in folder.glob(pattern):
         edit(path, disturbed_by=["browser"])
     text = write_report(folder, folder.parent)
     assert "browser" in text and "Passed" in text
     assert "browser" in (folder.parent / "report.md").read_text()
+    assert files <= set(folder.parent.rglob("*"))

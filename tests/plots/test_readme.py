@@ -13,8 +13,7 @@ from tools import readme, readme_parts
 MOST_WORDS = 2000
 
 
-def test_the_pages_agree_with_the_stored_results(reference, monkeypatch):
-    monkeypatch.delenv("PRL_IGNORE_LOAD")  # the manual leaves out the timings that other programs disturbed
+def test_the_pages_agree_with_the_stored_results(reference):
     with ExitStack() as archives:
         others = readme.stored_runs(archives)
 

@@ -103,8 +103,9 @@ def test_disturbed_launches_are_repeated_and_decide_nothing(advise, monkeypatch)
 
 def test_a_machine_without_room_for_a_parallel_mode_gets_no_advice(advise, monkeypatch):
     ScriptedLoad(monkeypatch, never_rests)
-    with pytest.raises(Error, match="browser"):
-        advise()
+    found = advise()
+    assert found["advised"] is None and answer.lacks_quiet_comparison(found) and "browser" in answer.text(found)
+    assert len(found["measured"]) > 1 and all(row["disturbed"] == (row["mode"] != "serial") for row in found["measured"])
 
 
 def test_load_that_comes_late_ends_the_race_and_is_said_first(advise, monkeypatch):

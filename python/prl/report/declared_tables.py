@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
+from dataclasses import replace
 
 import numpy as np
 
@@ -69,7 +70,8 @@ def _cell(table: DeclaredTable, column: Column, study: StudyResults, row: Values
     if column.shows == "n" and isinstance(value, Estimate):
         return value.n
     if column.shows == "bound" and isinstance(value, Measured):
-        return numbers.number(value.bound, scale=column.scale)
+        bound = replace(value, value=value.bound) if value.bound and value.is_disturbed else value.bound
+        return numbers.number(bound, scale=column.scale, interval=False)
     return _formatted(column, value) if isinstance(value, float | Estimate) else value
 
 

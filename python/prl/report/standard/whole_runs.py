@@ -147,6 +147,11 @@ class Training:
         return [run.speedup.value for run in self.ranked if run.speedup and not run.has_other_weights]
 
     @property
+    def exact_runs(self) -> list[WholeRun]:
+        """The baseline and the runs that ended with its weights, whatever their timings."""
+        return [run for run in self.runs if run.cell is self.baseline or (run.speedup and not run.has_other_weights)]
+
+    @property
     def has_failures(self) -> bool:
         plan = self.group.records.plan
         names = {cell.name for cell in self.group.cells}
