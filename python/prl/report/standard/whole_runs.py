@@ -69,6 +69,10 @@ class WholeRun:
         return self.cell.estimates.get("run_speedup") if is_comparable else None
 
     @property
+    def mark(self) -> str:
+        return (self.speedup or self.cell.estimates["run_seconds"]).mark
+
+    @property
     def limit(self) -> Measured | None:
         return self.cell.estimates.get("run_limit")
 
@@ -118,6 +122,18 @@ class Training:
         return sorted(sound, key=lambda run: run.seconds)
 
     @property
+    def is_disturbed(self) -> bool:
+        """Whether other programs have left it without a ranking."""
+        return len(self.ranked) < 2 and any(run.speedup and run.speedup.is_disturbed for run in self.runs)
+
+    @property
+    def best(self) -> WholeRun:
+        """The fastest ranked run, or else the fastest disturbed one."""
+        if not self.is_disturbed:
+            return self.ranked[0]
+        return min((run for run in self.runs if run.speedup), key=lambda run: run.seconds)
+
+    @property
     def close_to_fastest(self) -> list[WholeRun]:
         return [run for run in self.ranked[1:] if run.seconds < (1 + NOISE) * self.ranked[0].seconds]
 
@@ -129,6 +145,11 @@ class Training:
     def exact_speedups(self) -> list[float]:
         """The sound speedups of the runs that ended with the baseline's weights."""
         return [run.speedup.value for run in self.ranked if run.speedup and not run.has_other_weights]
+
+    @property
+    def exact_runs(self) -> list[WholeRun]:
+        """The baseline and the runs that ended with its weights, whatever their timings."""
+        return [run for run in self.runs if run.cell is self.baseline or (run.speedup and not run.has_other_weights)]
 
     @property
     def has_failures(self) -> bool:
