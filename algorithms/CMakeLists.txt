@@ -1,7 +1,7 @@
 # Learning rules: no MPI, no threads, no LibTorch.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cpp)
 list(FILTER sources EXCLUDE REGEX "^(tabular|tensor)/|autograd_network")
-add_library(prl_algorithms STATIC ${sources} tensor/staged_learner.cpp tensor/tensor_learner.cpp tensor/torch_library.cpp)
+add_library(prl_algorithms STATIC ${sources} tensor/gpu_learner_factory.cpp tensor/torch_library.cpp)
 target_link_libraries(prl_algorithms PUBLIC prl_core prl_tabular)
 target_precompile_headers(prl_algorithms PRIVATE ${prl_standard_headers})
 file(GLOB own_names */*_descriptor.cpp)
@@ -37,16 +37,25 @@ if(NOT TARGET prl_torch)
   return()
 endif()
 
-# What includes LibTorch's C++ frontend: the network by autograd, and rules on tensors for rollouts that lie in a GPU's
-# memory. It is loaded when first needed (core/process/torch_symbol.hpp), so prl can be built without it. It has its own copy of
+# What includes LibTorch's C++ frontend: the network by autograd, and the learner on a GPU.
+# It is loaded when first needed (core/process/torch_symbol.hpp), so prl can be built without it. It has its own copy of
 # what it needs from prl_core and prl_algorithms.
 add_library(prl_torch_library SHARED
   ../core/process/parallel_pieces.cpp
   networks/autograd_network.cpp
   ppo/minibatch_plan.cpp
+  replay/frame_store.cpp
+  replay/replay_buffer.cpp
   tensor/autograd_mlp.cpp
+  tensor/cuda_graph.cpp
   tensor/cuda_libraries.cpp
+  tensor/gpu_learner.cpp
+  tensor/gpu_queue.cpp
+  tensor/gpu_replay_learner.cpp
+  tensor/gpu_rollout_learner.cpp
   tensor/network_device.cpp
+  tensor/replayed_work.cpp
+  tensor/stacked_mlps.cpp
   tensor/staged_rollouts.cpp
   tensor/tensor_actor_critic.cpp
   tensor/tensor_device.cpp
@@ -54,11 +63,11 @@ add_library(prl_torch_library SHARED
   tensor/tensor_image_kernel.cpp
   tensor/tensor_mlp.cpp
   tensor/tensor_network.cpp
+  tensor/tensor_normalisation.cpp
   tensor/tensor_optimiser.cpp
   tensor/tensor_policy.cpp
   tensor/tensor_ppo.cpp
   tensor/tensor_returns.cpp
-  tensor/tensor_rule.cpp
   tensor/tensor_sac.cpp
   tensor/torch_entry.cpp)
 target_precompile_headers(prl_torch_library PRIVATE <torch/torch.h>)

@@ -31,7 +31,7 @@ struct Capabilities {
   std::string_view why_not_gpu_rollouts = {};
   // Why the setting needs learners that synchronise their parameters; empty if it does not.
   std::string_view needs_synchronisation = {};
-  std::string_view why_not_on_tensors = "only ppo, a2c and vtrace learn from rollouts that stay on the GPU";
+  std::string_view why_not_on_tensors = "only ppo, a2c, vtrace, sac and dqn keep their state on the GPU";
   std::string_view why_not_sde = "its loss has no state-dependent deviations";
   // The algorithm learns from one worker's rollout at a time, into a replay buffer or a table. Others need a full batch.
   bool takes_single_rollouts = false;

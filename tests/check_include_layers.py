@@ -21,7 +21,7 @@ RUNNER_LAYERS = ("process", "config", "loop", "io", "trainers", "tabular", "laun
 PACKAGES = ("python/prl", "experiments", "plots", "benchmarks")
 # Scalar formulas that a rule and a kernel share: headers without a library behind them.
 SHARED = {
-    "device": ("algorithms/optimisers/decaying_average.hpp", "algorithms/networks/policy_derivative.hpp", "algorithms/ppo/ppo_row.hpp",
+    "device": ("algorithms/ppo/fused_gradient.hpp", "algorithms/networks/policy_derivative.hpp", "algorithms/ppo/ppo_row.hpp",
                "algorithms/tabular/tabular_agent.hpp", "algorithms/tabular/transition_source.hpp")
 }
 RESTRICTED = ("torch/", "ATen/", "tbb/", "oneapi/", "mpi.h", "thread", "nlohmann/", "CLI/")

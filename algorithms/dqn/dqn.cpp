@@ -210,26 +210,28 @@ void DqnLearner::set_first_priorities(Shard& shard, int added) {
   for (int left = std::min(added, shard.replay.size()); left > 0; left -= shard.rows) {
     const int rows = std::min(left, shard.rows);
     for (int j = 0; j < rows; ++j) shard.slots[static_cast<std::size_t>(j)] = shard.replay.slot_of_age(left - 1 - j);
-    shard.replay.gather(std::span(shard.slots).first(static_cast<std::size_t>(rows)), shard.batch);
-    const std::span<float> errors = shard.errors.span().first(static_cast<std::size_t>(rows));
-    compute_errors(shard.index - plan_.shards.first, {&shard.batch, shard.weights.data(), errors});
-    for (std::size_t j = 0; j < errors.size(); ++j) {
-      shard.priorities->set_priority(shard.slots[j], priority_of(errors[j]));
-    }
+    compute_errors(shard, rows);
+    set_priorities_of_batch(shard, shard.errors.span().first(static_cast<std::size_t>(rows)));
   }
 }
 
-void DqnLearner::compute_errors(int local_shard, const Batch& batch) {
-  Shard& shard = *shards_[static_cast<std::size_t>(local_shard)];
-  const auto rows = static_cast<int>(batch.errors.size());
+void DqnLearner::set_priorities_of_batch(Shard& shard, std::span<const float> errors) {
+  if (!shard.priorities) return;
+  for (std::size_t j = 0; j < errors.size(); ++j) shard.priorities->set_priority(shard.slots[j], priority_of(errors[j]));
+}
+
+void DqnLearner::compute_errors(Shard& shard, int rows) const {
+  const std::span<const int> slots = std::span(shard.slots).first(static_cast<std::size_t>(rows));
+  if (errors_of_) return errors_of_(slots, shard.errors.span().first(slots.size()));
+  shard.replay.gather(slots, shard.batch);
   compute_targets(shard, rows);
   shard.infer(storage_.parameters.data(), shard.batch.observations.data(), rows, shard.current);
-  for (std::size_t j = 0; j < batch.errors.size(); ++j) {
+  for (std::size_t j = 0; j < slots.size(); ++j) {
     const int actions = layout_.spec.head_size;
     const float value =
         action_value(shard.current.heads.data() + j * static_cast<std::size_t>(actions), shard.current.values[j],
                      actions, static_cast<int>(shard.batch.actions[j]), setting_.loss.dueling);
-    batch.errors[j] = shard.targets[j] - value;
+    shard.errors[j] = shard.targets[j] - value;
   }
 }
 
@@ -246,7 +248,7 @@ float DqnLearner::importance_exponent() const {
   return static_cast<float>(start + (1.0 - start) * share);
 }
 
-void DqnLearner::draw_batch(Shard& shard) const {
+void DqnLearner::draw_slots(Shard& shard) const {
   Rng rng(plan_.seed, RandomPurpose::kReplay, static_cast<std::uint32_t>(shard.index),
           static_cast<std::uint64_t>(adam_.updates()));
   if (setting_.replay == ReplayKind::kPrioritised) {
@@ -257,14 +259,16 @@ void DqnLearner::draw_batch(Shard& shard) const {
   } else {
     for (int j = 0; j < shard.rows; ++j) shard.slots[static_cast<std::size_t>(j)] = shard.replay.slot_of_age(j);
   }
-  shard.replay.gather(shard.slots, shard.batch);
 }
 
-DqnLearner::Batch DqnLearner::next_batch(int local_shard) {
+void DqnLearner::draw(int local_shard, std::span<int> slots, std::span<float> importance_weights) {
   Shard& shard = *shards_[static_cast<std::size_t>(local_shard)];
-  draw_batch(shard);
-  return {&shard.batch, shard.weights.data(), shard.errors.span()};
+  draw_slots(shard);
+  std::ranges::copy(shard.slots, slots.begin());
+  std::copy_n(shard.weights.data(), importance_weights.size(), importance_weights.begin());
 }
+
+int DqnLearner::rows_of(int shard) const { return shards_[static_cast<std::size_t>(shard)]->rows; }
 
 void DqnLearner::compute_targets(Shard& shard, int rows) const {
   const float* next = shard.batch.next_observations.data();
@@ -277,7 +281,8 @@ void DqnLearner::compute_targets(Shard& shard, int rows) const {
 void DqnLearner::compute_gradient(int /*update*/, int local_shard) {
   Shard& shard = *shards_[static_cast<std::size_t>(local_shard)];
   const float* parameters = storage_.parameters.data();
-  draw_batch(shard);
+  draw_slots(shard);
+  shard.replay.gather(shard.slots, shard.batch);
   compute_targets(shard, shard.rows);
   shard.network->forward(parameters, shard.batch.observations.data(), shard.rows, shard.current.heads.data(),
                          shard.current.values.data());
@@ -303,32 +308,23 @@ float DqnLearner::learning_rate() const { return learning_rate_of(setting_, roun
 
 void DqnLearner::finish_update() {
   adam_.finish_update();
-  for (const auto& shard : shards_) {
-    if (!shard->priorities) continue;
-    for (std::size_t j = 0; j < shard->slots.size(); ++j) {
-      shard->priorities->set_priority(shard->slots[j], priority_of(shard->errors[j]));
-    }
-  }
-  if (setting_.target_interval > 0 && adam_.updates() % setting_.target_interval == 0) update_target();
+  for (const auto& shard : shards_) set_priorities_of_batch(*shard, shard->errors.span());
+  if (moves_target(setting_, adam_.updates())) update_target();
+}
+
+void DqnLearner::count_update(std::span<const float> errors) {
+  adam_.finish_update();
+  set_priorities_of_batch(*shards_.front(), errors);
 }
 
 void DqnLearner::take_agreed() {
   if (setting_.target_interval == 0) update_target();
 }
 
-float DqnLearner::target_weight() const {
-  if (setting_.tau == 1.0F) return 1.0F;
-  const double kept = std::pow(1.0 - static_cast<double>(setting_.tau), static_cast<double>(setting_.polyak_steps));
-  return static_cast<float>(1.0 - kept);
-}
-
-void DqnLearner::update_target_from(std::size_t first_parameter) {
-  if (setting_.tau == 1.0F) {
-    std::ranges::copy(storage_.parameters.subspan(first_parameter), target_.data() + first_parameter);
-    return;
-  }
-  const float weight = target_weight();
-  for (std::size_t i = first_parameter; i < target_.size(); ++i) {
+void DqnLearner::update_target() {
+  if (setting_.tau == 1.0F) return refresh_target();
+  const float weight = target_weight(setting_);
+  for (std::size_t i = 0; i < target_.size(); ++i) {
     target_[i] += weight * (storage_.parameters[i] - target_[i]);
   }
 }

@@ -37,14 +37,14 @@
 #include "algorithms/networks/differentiable_network.hpp"
 #include "algorithms/optimisers/adam.hpp"
 #include "algorithms/replay/prioritised_replay.hpp"
-#include "algorithms/replay/replay_buffer.hpp"
+#include "algorithms/replay/replay_learner.hpp"
 #include "core/learner.hpp"
 #include "core/numerics/aligned_buffer.hpp"
 #include "core/policies/network_layout.hpp"
 
 namespace prl {
 
-class DqnLearner : public Learner {
+class DqnLearner final : public ReplayLearner {
  public:
   // Learns from the rounds that the plan describes, of which it holds the plan's shards. Parameters are taken as they are
   // in `storage`; the target network is copied from them with the first segment. Throws std::invalid_argument,
@@ -74,29 +74,18 @@ class DqnLearner : public Learner {
 
   // A local shard's replay and its priorities (null without), and where in it the transitions lie that its last gradient
   // was computed from.
-  const ReplayBuffer& replay(int shard) const;
+  const ReplayBuffer& replay(int shard) const override;
   const PrioritisedReplay* priorities(int shard) const;
   std::span<const int> batch_slots(int shard) const;
   // The target network's parameters.
   std::span<const float> target_parameters() const { return target_.span(); }
 
- protected:
-  // What follows lets a learner on a GPU replace the arithmetic (resident_dqn.hpp).
-  struct Batch {
-    const TransitionColumns* transitions;
-    const float* importance_weights;
-    std::span<float> errors;  // to be written; they become the priorities of as many rows
-  };
-
-  Batch next_batch(int local_shard);
-  // Writes the errors of new transitions, and learns nothing from them.
-  virtual void compute_errors(int local_shard, const Batch& batch);
-  virtual void update_target() { update_target_from(0); }
-  void update_target_from(std::size_t first_parameter);
-  float target_weight() const;
-  float learning_rate() const;
-  std::span<float> target() { return target_.span(); }
-  Adam& optimiser() { return adam_; }
+  int rows_of(int shard) const override;
+  long finished_updates() const override { return adam_.updates(); }
+  float learning_rate() const override;
+  void draw(int shard, std::span<int> slots, std::span<float> importance_weights) override;
+  void count_update(std::span<const float> errors) override;
+  void compute_errors_with(const ErrorFunction& errors_of) override { errors_of_ = errors_of; }
 
  private:
   struct Shard;
@@ -104,8 +93,12 @@ class DqnLearner : public Learner {
   // Returns how many transitions came into the shard's replay.
   int take_steps(const SegmentView& segment, Shard& shard);
   void set_first_priorities(Shard& shard, int added);
+  // Writes the shard's errors for its first `rows` slots, and learns nothing from them.
+  void compute_errors(Shard& shard, int rows) const;
+  void set_priorities_of_batch(Shard& shard, std::span<const float> errors);
   void refresh_target();
-  void draw_batch(Shard& shard) const;
+  void update_target();
+  void draw_slots(Shard& shard) const;
   // Targets of the first `rows` rows of the shard's batch.
   void compute_targets(Shard& shard, int rows) const;
   float importance_exponent() const;
@@ -117,6 +110,7 @@ class DqnLearner : public Learner {
   AlignedBuffer<float> target_;
   Adam adam_;
   std::vector<std::unique_ptr<Shard>> shards_;
+  ErrorFunction errors_of_;  // empty unless a GPU has the networks
   std::array<double, 3> joint_{};
   ReplayCounts counts_;
   long steps_before_ = 0;  // the last segment

@@ -30,6 +30,7 @@ Descriptor describe(const DqnSetting& setting) {
                        .why_not_continuous = "it maximises over discrete actions",
                        .why_not_shared_parameters = "every worker would have a replay and a target network of its own",
                        .needs_synchronisation = setting.target_interval == 0 ? target : "",
+                       .why_not_on_tensors = "",
                        .takes_single_rollouts = true,
                        .images = true,
                        .why_not_value = setting.loss.dueling ? "" : "dqn has a value only with --dueling true",

@@ -1,6 +1,7 @@
 // What can be set of DQN and of Ape-X's parts.
 #pragma once
 
+#include <cmath>
 #include <vector>
 
 #include "algorithms/dqn/dqn_loss.hpp"
@@ -47,6 +48,16 @@ Descriptor describe(const DqnSetting& setting);
 // Whether first priorities come from the actors' action values.
 inline bool wants_action_values(const DqnSetting& setting) {
   return setting.replay == ReplayKind::kPrioritised && setting.first_priority == FirstPriority::kActor;
+}
+
+// Whether the target network moves after that many updates, and how far towards the online one.
+inline bool moves_target(const DqnSetting& setting, long updates) {
+  return setting.target_interval > 0 && updates % setting.target_interval == 0;
+}
+inline float target_weight(const DqnSetting& setting) {
+  if (setting.tau == 1.0F) return 1.0F;
+  const double kept = std::pow(1.0 - static_cast<double>(setting.tau), static_cast<double>(setting.polyak_steps));
+  return static_cast<float>(1.0 - kept);
 }
 
 // Throws std::invalid_argument unless every shard has an environment, a part of the batch, and room for that part.

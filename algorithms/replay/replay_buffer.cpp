@@ -37,6 +37,7 @@ int ReplayBuffer::add(const Transition& transition) {
   record[0] = transition.reward;
   record[1] = transition.discount;
   const int slot = next_;
+  ++added_;
   next_ = next_ + 1 == capacity_ ? 0 : next_ + 1;
   size_ = std::min(size_ + 1, capacity_);
   if (frames_) {
@@ -85,6 +86,13 @@ void ReplayBuffer::gather_rows(std::span<const int> slots, IndexSpan rows, Trans
     const std::size_t at = row * row_size;
     frames_->gather(slots[row], batch.observations.data() + at, batch.next_observations.data() + at);
   }
+}
+
+void ReplayBuffer::copy_record(int slot, float* to) const {
+  const float* const record = records_.data() + static_cast<std::size_t>(slot) * record_floats_;
+  float* const next_observation = std::copy_n(record, observation_size_, to + image_size_);
+  std::copy(record + observation_size_, record + record_floats_, next_observation + image_size_);
+  if (frames_) frames_->gather(slot, to, next_observation);
 }
 
 void sample_uniformly(int size, Rng& rng, std::span<int> slots) {

@@ -36,6 +36,8 @@ class ReplayBuffer {
 
   int capacity() const { return capacity_; }
   int size() const { return size_; }
+  // How often add() was called. A checkpoint does not have this count.
+  long added() const { return added_; }
   // The slot of the transition that was added `age` additions before the newest one, 0 <= age < size().
   int slot_of_age(int age) const;
 
@@ -50,6 +52,8 @@ class ReplayBuffer {
 
   // Copies the transitions in `slots` into rows 0 .. slots.size() - 1 of `batch`.
   void gather(std::span<const int> slots, TransitionColumns& batch) const;
+  // Copies one transition as a record that has its images too: both observations, the action, the reward, the discount.
+  void copy_record(int slot, float* to) const;
 
  private:
   void gather_rows(std::span<const int> slots, IndexSpan rows, TransitionColumns& batch) const;
@@ -61,6 +65,7 @@ class ReplayBuffer {
   AlignedBuffer<float> records_;
   std::optional<FrameStore> frames_;
   int image_size_;  // words of that image
+  long added_ = 0;
   int dropped_ = 0;
   int size_ = 0;
   int next_ = 0;

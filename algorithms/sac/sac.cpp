@@ -104,12 +104,24 @@ int SacLearner::rows_of(int shard) const {
   return share(setting_.batch, plan_.shards.first + shard, plan_.shards.total);
 }
 
-void SacLearner::draw_batch(int shard, std::span<int> slots, TransitionColumns& batch) const {
+const ReplayBuffer& SacLearner::replay(int shard) const { return shards_[static_cast<std::size_t>(shard)]->replay; }
+
+void SacLearner::draw_slots(int shard, std::span<int> slots) const {
   const Shard& own = *shards_[static_cast<std::size_t>(shard)];
   const auto update = static_cast<std::uint64_t>(adam_.updates());
   Rng rng(plan_.seed, RandomPurpose::kReplay, static_cast<std::uint32_t>(own.index), update);
   sample_uniformly(own.replay.size(), rng, slots);
-  own.replay.gather(slots, batch);
+}
+
+void SacLearner::draw_batch(int shard, std::span<int> slots, TransitionColumns& batch) const {
+  draw_slots(shard, slots);
+  replay(shard).gather(slots, batch);
+}
+
+void SacLearner::draw(int shard, std::span<int> slots, std::span<float> noise) {
+  draw_slots(shard, slots);
+  draw_noise(shard, 0, noise.first(noise.size() / 2));
+  draw_noise(shard, 1, noise.last(noise.size() / 2));
 }
 
 void SacLearner::draw_noise(int shard, int part, std::span<float> noise) const {

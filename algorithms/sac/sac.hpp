@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "algorithms/optimisers/adam.hpp"
+#include "algorithms/replay/replay_learner.hpp"
 #include "algorithms/replay/transition.hpp"
 #include "algorithms/sac/sac_setting.hpp"
 #include "core/learner.hpp"
@@ -25,7 +26,7 @@ namespace prl {
 
 inline constexpr AdamSetting kSacAdam{.epsilon = 1e-8F};
 
-class SacLearner final : public Learner {
+class SacLearner final : public ReplayLearner {
  public:
   // The target critics are copied from the parameters with the first segment.
   SacLearner(const NetworkLayout& layout, const SacSetting& setting, const LearnerPlan& plan, LearnerStorage storage);
@@ -54,19 +55,22 @@ class SacLearner final : public Learner {
 
   // The target networks, laid out like the parameters. Only the critics' part is updated.
   std::span<const float> target_parameters() const { return targets_.span(); }
-  std::span<float> target_parameters() { return targets_.span(); }
-  Adam& optimiser() { return adam_; }
-  float learning_rate() const;
 
-  // The next update's transitions of a local shard, which has rows_of() it, and the noise of one part's actions.
-  int rows_of(int shard) const;
-  void draw_batch(int shard, std::span<int> slots, TransitionColumns& batch) const;
-  void draw_noise(int shard, int part, std::span<float> noise) const;
+  const ReplayBuffer& replay(int shard) const override;
+  int rows_of(int shard) const override;
+  long finished_updates() const override { return adam_.updates(); }
+  float learning_rate() const override;
+  void draw(int shard, std::span<int> slots, std::span<float> noise) override;
+  void count_update(std::span<const float> /*errors*/) override { adam_.finish_update(); }
 
  private:
   struct Part;
   struct Shard;
 
+  // The next update's transitions of a local shard, and the noise of one part's actions.
+  void draw_slots(int shard, std::span<int> slots) const;
+  void draw_batch(int shard, std::span<int> slots, TransitionColumns& batch) const;
+  void draw_noise(int shard, int part, std::span<float> noise) const;
   void take_steps(const SegmentView& segment, Shard& shard);
   // Draws the part's batch, and computes the regression targets of some of its rows.
   void compute_returns(int shard, int part, Piece piece);

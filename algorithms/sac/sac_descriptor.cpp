@@ -81,6 +81,7 @@ Descriptor describe(const SacSetting& setting) {
                        .why_not_shared_parameters = "every worker would have a replay and target critics of its own",
                        .why_not_partial_rounds = "its updates follow a fixed number of steps",
                        .why_not_gpu_rollouts = "the kernel has no squashed policy",
+                       .why_not_on_tensors = "",
                        .why_not_sde = "",
                        .takes_single_rollouts = true,
                        .splits_networks = true}};

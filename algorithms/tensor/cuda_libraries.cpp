@@ -93,4 +93,9 @@ std::string load_cuda_libraries(const std::filesystem::path& torch_folder) {
   return std::string("LibTorch's CUDA library cannot be loaded: ") + dlerror();
 }
 
+void* torch_cuda_symbol(const char* name) {
+  void* const library = dlopen(kTorchCuda, RTLD_LAZY | RTLD_NOLOAD);
+  return library != nullptr ? dlsym(library, name) : nullptr;
+}
+
 }  // namespace prl

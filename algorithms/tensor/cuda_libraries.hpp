@@ -15,4 +15,7 @@ std::filesystem::path folder_of_loaded_torch();
 // Loads the libtorch_cuda.so in `torch_folder`, unless the process has one. Returns why that failed, or "".
 std::string load_cuda_libraries(const std::filesystem::path& torch_folder);
 
+// A function of the libtorch_cuda.so that this process has loaded; null if there is none of that name.
+void* torch_cuda_symbol(const char* name);
+
 }  // namespace prl

@@ -46,7 +46,8 @@ class NetworkDevice {
     try {
       work();
     } catch (const c10::OutOfMemoryError&) {
-      throw std::runtime_error("LibTorch ran out of memory: give a smaller --minibatch, --batch or --steps-per-round");
+      throw std::runtime_error(
+          "LibTorch ran out of memory: give a smaller --minibatch, --batch, --steps-per-round or --replay-capacity");
     } catch (const c10::Error& error) {
       const std::string text = error.what_without_backtrace();
       throw std::runtime_error("LibTorch: " + text.substr(0, text.find('\n')));

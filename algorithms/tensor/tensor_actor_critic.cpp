@@ -1,76 +1,86 @@
-#include "algorithms/tensor/tensor_actor_critic.hpp"
+// A2C and V-trace on a GPU: the equations of algorithms/actor_critic/actor_critic.hpp and actor_critic_loss.hpp, derived
+// by autograd. A round is one update on all of its rows, and one graph.
+#include <torch/torch.h>
 
-#include <cstdint>
+#include <utility>
 #include <variant>
 
+#include "algorithms/tensor/gpu_rollout_learner.hpp"
 #include "algorithms/tensor/tensor_policy.hpp"
-#include "core/rollouts/episode_end.hpp"
 
 namespace prl {
+namespace {
 
-TensorActorCritic::TensorActorCritic(const NetworkLayout& layout, const ActorCriticSetting& setting,
-                                     const ActorCriticTargets& targets, const LearnerPlan& plan,
-                                     ResidentRollouts& rollouts)
-    : TensorRule(layout, setting.optimiser, plan, rollouts),
-      setting_(setting),
-      targets_(targets),
-      advantages_(column()),
-      returns_(column()) {}
+class GpuActorCritic final : public GpuRolloutLearner {
+ public:
+  GpuActorCritic(const ActorCriticSetting& setting, const ActorCriticTargets& targets, const GpuLearnerParts& parts,
+                 std::unique_ptr<GpuQueue> own_queue)
+      : GpuRolloutLearner(parts, std::move(own_queue), setting.optimiser, setting.gamma, "rounds of all"),
+        setting_(setting),
+        targets_(targets),
+        step_(queue(), CopyPurpose::kControl, kStepWords, 1),
+        update_(replayed("the actor-critic update", [this] { learn(); }, prepared())) {}
 
-torch::Tensor TensorActorCritic::bootstrap_values() const {
-  torch::Tensor cut = segment_.ends == kTruncated;
-  cut[-1].logical_or_(segment_.ends[-1] == 0);
-  // How many there are, the host has to wait for: once a round.
-  const torch::Tensor rows = cut.flatten().nonzero().squeeze(1);
-  torch::Tensor bootstrap = torch::zeros({rows_}, gradient_.options());
-  if (rows.numel() == 0) return bootstrap;
-  const torch::Tensor values = network_.values(network_.inputs(segment_.cut_observations.index_select(0, rows)));
-  return bootstrap.index_copy_(0, rows, values.squeeze(1));
-}
+  int updates_due() const override { return 1; }
 
-void TensorActorCritic::correct_off_policy(const VtraceTargets& targets, const torch::Tensor& values,
-                                           const torch::Tensor& log_probs) {
-  const torch::NoGradGuard no_gradient;
-  const torch::Tensor own_values = values.detach().contiguous();
-  const torch::Tensor bootstrap = bootstrap_values();
-  const torch::Tensor log_ratios =
-      targets.correct ? (log_probs.detach() - segment_.log_probs).contiguous() : torch::zeros_like(own_values);
-  TimeMajorSegment segment = rollouts_.resident_segment();
-  segment.values = own_values.data_ptr<float>();
-  segment.bootstrap = bootstrap.data_ptr<float>();
-  rollouts_.write_vtrace(segment, log_ratios.data_ptr<float>(),
-                         {setting_.gamma, targets.lambda, targets.rho_bar, targets.c_bar},
-                         advantages_.data_ptr<float>(), returns_.data_ptr<float>());
-}
-
-void TensorActorCritic::learn_segment() {
-  const auto outputs = network_.forward(network_.inputs(segment_.observations));
-  const torch::Tensor values = outputs.values.squeeze(1);
-  const PolicyTerms policy =
-      policy_terms(layout_.spec.action_kind, outputs.heads, network_.log_std(), segment_.actions);
-  if (const auto* vtrace = std::get_if<VtraceTargets>(&targets_)) {
-    correct_off_policy(*vtrace, values, policy.log_probs);
-  } else {
-    rollouts_.write_advantages(rollouts_.resident_segment(), setting_.gamma, std::get<NStepTargets>(targets_).lambda,
-                               advantages_.data_ptr<float>(), returns_.data_ptr<float>());
+ private:
+  void launch(int /*update*/) override {
+    describe_update(0, step_.next());
+    step_.send(kStepWords);
+    update_.run();
   }
-  const torch::Tensor policy_loss = -(advantages_ * policy.log_probs).mean();
-  const torch::Tensor value_loss = (values - returns_).square().mean();
-  const torch::Tensor entropy = policy.entropy.mean();
-  descend(static_cast<double>(setting_.loss.value_coefficient) * value_loss + policy_loss -
-          static_cast<double>(setting_.loss.entropy_coefficient) * entropy);
-  values_ = values.detach();
-  policy_loss_ = policy_loss.detach();
-  value_loss_ = value_loss.detach();
-  entropy_ = entropy.detach();
+
+  void learn() {
+    normalise();
+    const auto outputs = network().forward(network().inputs(segment().observations));
+    const torch::Tensor values = outputs.values.squeeze(1);
+    const PolicyTerms policy =
+        policy_terms(layout().spec.action_kind, outputs.heads, network().log_std(), segment().actions);
+    write_targets(values.detach(), policy.log_probs.detach());
+    const torch::Tensor policy_loss = -(advantages() * policy.log_probs).mean();
+    const torch::Tensor value_loss = (values - returns()).square().mean();
+    const torch::Tensor entropy = policy.entropy.mean();
+    const ActorCriticLossSetting& loss = setting_.loss;
+    network().differentiate(policy_loss.add(value_loss, loss.value_coefficient).sub(entropy, loss.entropy_coefficient),
+                            flat_gradient());
+
+    const torch::NoGradGuard no_gradient;
+    optimiser().step(step_.on_device());
+    sums().narrow(0, kPolicyTerm, 3).copy_(torch::stack({policy_loss, value_loss, entropy}));
+    note_explained_variance(values);
+  }
+
+  void write_targets(const torch::Tensor& values, const torch::Tensor& log_probs) {
+    const auto* const vtrace = std::get_if<VtraceTargets>(&targets_);
+    if (vtrace != nullptr || lacks_values()) take_own_values(values);
+    if (vtrace == nullptr) return estimate_advantages(std::get<NStepTargets>(targets_).lambda);
+    const torch::Tensor log_ratios = vtrace->correct ? log_probs - segment().log_probs : torch::zeros_like(values);
+    correct_by_vtrace(log_ratios, {setting_.gamma, vtrace->lambda, vtrace->rho_bar, vtrace->c_bar});
+  }
+
+  Diagnostics diagnostics_of(const torch::Tensor& sums_on_host) const override {
+    Diagnostics diagnostics = GpuRolloutLearner::diagnostics_of(sums_on_host);
+    diagnostics.approximate_kl.reset();
+    diagnostics.clip_fraction.reset();
+    return diagnostics;
+  }
+
+  ActorCriticSetting setting_;
+  ActorCriticTargets targets_;
+  Uploads step_;
+  ReplayedWork update_;
+};
+
+}  // namespace
+
+std::unique_ptr<Learner> make_gpu_learner(const A2cSetting& setting, const GpuLearnerParts& parts,
+                                          std::unique_ptr<GpuQueue> queue) {
+  return std::make_unique<GpuActorCritic>(setting.learner, setting.targets, parts, std::move(queue));
 }
 
-Diagnostics TensorActorCritic::diagnostics() const {
-  if (!values_.defined()) return {};
-  return {.policy_loss = policy_loss_.item<double>(),
-          .value_loss = value_loss_.item<double>(),
-          .entropy = entropy_.item<double>(),
-          .explained_variance = explained_variance(returns_, values_)};
+std::unique_ptr<Learner> make_gpu_learner(const VtraceSetting& setting, const GpuLearnerParts& parts,
+                                          std::unique_ptr<GpuQueue> queue) {
+  return std::make_unique<GpuActorCritic>(setting.learner, setting.targets, parts, std::move(queue));
 }
 
 }  // namespace prl

@@ -1,5 +1,6 @@
 #include "algorithms/tensor/tensor_device.hpp"
 
+#include <c10/core/impl/VirtualGuardImpl.h>
 #include <torch/version.h>
 
 #include <chrono>
@@ -70,17 +71,21 @@ torch::Device torch_gpu_device() {
 
 void set_copy_listener(CopyListener listener) { copy_listener = listener; }
 
+void count_copy(CopyPurpose purpose, std::size_t bytes, double seconds) {
+  if (copy_listener != nullptr) copy_listener(purpose, {.bytes = bytes, .copies = 1, .seconds = seconds});
+}
+
 void counted_copy(CopyPurpose purpose, const torch::Tensor& from, const torch::Tensor& to) {
-  if (from.is_cuda() == to.is_cuda() || copy_listener == nullptr) {
+  if (from.is_cuda() == to.is_cuda()) {
     to.copy_(from);
     return;
   }
-  // A copy waits for the kernels before it, whose time is no transfer.
-  torch::cuda::synchronize(0);
+  // A copy waits for the kernels before it, whose time is no transfer. Other streams go on.
+  c10::impl::VirtualGuardImpl(torch::kCUDA).getStream(torch_gpu_device()).synchronize();
   const auto begin = std::chrono::steady_clock::now();
   to.copy_(from);
   const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - begin;
-  copy_listener(purpose, {.bytes = to.nbytes(), .copies = 1, .seconds = taken.count()});
+  count_copy(purpose, to.nbytes(), taken.count());
 }
 
 torch::Tensor moved_to(CopyPurpose purpose, const torch::Tensor& tensor, torch::Device device) {

@@ -1,144 +1,123 @@
-#include "algorithms/tensor/tensor_dqn.hpp"
-
+// DQN on a GPU: the equations of algorithms/dqn/dqn.hpp and dqn_loss.hpp, derived by autograd. An update is one graph.
+//
+// Priorities stay on the host, so with a prioritised replay it waits for the errors of every update.
 #include <torch/torch.h>
 
+#include <algorithm>
 #include <cstdint>
+#include <utility>
 
-#include "algorithms/tensor/network_device.hpp"
-#include "algorithms/tensor/packed_columns.hpp"
-#include "algorithms/tensor/tensor_optimiser.hpp"
+#include "algorithms/tensor/gpu_replay_learner.hpp"
+#include "algorithms/tensor/tensor_network.hpp"
+#include "algorithms/tensor/tensor_normalisation.hpp"
 
 namespace prl {
 namespace {
 
-class AutogradDqn final : public TensorDqn {
+OptimiserSetting optimiser_of(const DqnSetting& setting) {
+  return {OptimiserKind::kAdam, setting.learning_rate, false, setting.max_gradient_norm, {}, setting.adam};
+}
+
+bool is_prioritised(const DqnSetting& setting) { return setting.replay == ReplayKind::kPrioritised; }
+
+class GpuDqn final : public GpuReplayLearner {
  public:
-  AutogradDqn(const NetworkLayout& layout, const DqnSetting& setting)
-      : layout_(layout),
-        setting_(setting.loss),
-        weight_count_(static_cast<std::int64_t>(layout.buffers.offset)),
-        parameters_(torch::zeros({static_cast<std::int64_t>(layout.parameter_count)},
-                                 torch::dtype(torch::kFloat32).device(NetworkDevice(layout).device()))),
-        target_parameters_(torch::zeros_like(parameters_)),
-        gradient_(torch::zeros_like(parameters_)),
-        loss_sum_(torch::zeros({1}, parameters_.options())),
-        batch_(columns_of(layout.spec, setting, parameters_.device())),
-        online_(layout_, parameters_.const_data_ptr<float>(), parameters_.device()),
-        target_(layout_, target_parameters_.const_data_ptr<float>(), parameters_.device()),
-        optimiser_(parameters_, {OptimiserKind::kAdam, 0.0F, false, setting.max_gradient_norm, {}, setting.adam}, 1) {
-    online_.accumulate_in(gradient_.data_ptr<float>());
-  }
-
-  void load(std::span<const float> parameters, std::span<const float> target,
-            const TensorOptimiserState& optimiser) override {
-    NetworkDevice::run([&] {
-      counted_copy(CopyPurpose::kWeights, view_of(parameters.data(), parameters_.sizes()), parameters_);
-      counted_copy(CopyPurpose::kWeights, view_of(target.data(), parameters_.sizes()), target_parameters_);
-      optimiser_.restore_state(optimiser);
-    });
-  }
-
-  void compute_errors(const DqnBatch& batch) override {
-    const torch::NoGradGuard no_gradient;
-    NetworkDevice::run([&] { errors_ = errors_of(batch); });
-  }
-
-  void update(const DqnBatch& batch, float learning_rate) override {
-    NetworkDevice::run([&] {
-      errors_ = errors_of(batch);
-      torch::Tensor losses = setting_.loss == TdLoss::kSquared
-                                 ? errors_.square()
-                                 : torch::huber_loss(errors_, torch::zeros_like(errors_), at::Reduction::None);
-      if (batch_[kImportanceWeights].numel() > 0) losses = losses * batch_[kImportanceWeights];
-      const torch::Tensor loss = losses.mean();
-      gradient_.zero_();
-      loss.backward();
-      loss_sum_.add_(loss.detach());
-      optimiser_.step(gradient_, learning_rate);
-    });
-  }
-
-  void copy_errors(std::span<float> to) const override {
-    NetworkDevice::run([&] { copy_out(CopyPurpose::kControl, errors_.narrow(0, 0, std::ssize(to)), to.data()); });
-  }
-
-  void move_target(float weight) override {
-    NetworkDevice::run([&] { target_parameters_.lerp_(parameters_, static_cast<double>(weight)); });
-  }
-
-  void copy_parameters(std::span<float> to) const override {
-    NetworkDevice::run([&] { copy_out(CopyPurpose::kWeights, parameters_.narrow(0, 0, weight_count_), to.data()); });
-  }
-
-  void copy_state(std::span<float> target, TensorOptimiserState& optimiser) const override {
-    NetworkDevice::run([&] {
-      copy_out(target_parameters_.narrow(0, 0, weight_count_), target.data());
-      optimiser_.copy_state(optimiser);
-    });
-  }
-
-  void clear_loss() override {
-    NetworkDevice::run([&] { loss_sum_.zero_(); });
-  }
-
-  float loss_sum() const override {
-    float sum = 0.0F;
-    NetworkDevice::run([&] { copy_out(loss_sum_, &sum); });
-    return sum;
+  GpuDqn(const DqnSetting& setting, const GpuLearnerParts& parts, std::unique_ptr<GpuQueue> own_queue)
+      : GpuReplayLearner(parts, std::move(own_queue), optimiser_of(setting), is_prioritised(setting) ? 1 : 0, 1),
+        setting_(setting),
+        target_weights_(torch::zeros_like(weights())),
+        errors_(torch::zeros({rows()}, queue().floats())),
+        error_download_(queue().add_transfer(CopyPurpose::kControl, rows())),
+        online_(layout(), weights().const_data_ptr<float>(), queue().device()),
+        target_(layout(), target_weights_.const_data_ptr<float>(), queue().device()),
+        update_(replayed("DQN's update", [this] { learn(); }, {{"errors", errors_}})) {
+    keep("target parameters", target_weights_);
+    on_host().compute_errors_with([this](auto slots, auto errors) { write_errors(slots, errors); });
   }
 
  private:
-  enum : std::uint8_t { kObservations, kNext, kNextForOnline, kActions, kRewards, kDiscounts, kImportanceWeights };
-
-  // Without normalisation both networks see the same next observations, which are then sent once.
-  static PackedColumns columns_of(const NetworkSpec& spec, const DqnSetting& setting, torch::Device device) {
-    const int size = spec.observation_size;
-    const int for_online = setting.loss.double_q && spec.normalise_observations ? size : 0;
-    const int weights = setting.replay == ReplayKind::kPrioritised ? 1 : 0;
-    return {setting.batch, {size, size, for_online, 1, 1, 1, weights}, device};
+  void launch(int /*update*/) override {
+    send_drawn_batch();
+    update_.run();
   }
 
-  torch::Tensor action_values(const TensorNetwork& network, const torch::Tensor& observations) const {
-    if (!setting_.dueling) return network.heads(network.inputs(observations));
-    const TensorNetwork::Outputs outputs = network.forward(network.inputs(observations));
+  void learn() {
+    const torch::Tensor errors = errors_of(batch());
+    torch::Tensor losses = setting_.loss.loss == TdLoss::kSquared
+                               ? errors.square()
+                               : torch::huber_loss(errors, torch::zeros_like(errors), at::Reduction::None);
+    if (is_prioritised(setting_)) losses = losses * numbers().unsqueeze(1);
+    online_.differentiate(losses.mean(), flat_gradient());
+
+    const torch::NoGradGuard no_gradient;
+    optimiser().step(step_words());
+    sums()[0].add_(losses);
+    if (is_prioritised(setting_)) errors_.copy_(errors.squeeze(1));
+  }
+
+  // y - Q(s, a), [rows][1]
+  torch::Tensor errors_of(const BatchTensors& transitions) {
+    torch::Tensor targets;
+    queue().fork([&] {
+      const torch::NoGradGuard no_gradient;
+      targets = torch::addcmul(transitions.rewards, transitions.discounts, next_values(transitions.observations[1]));
+    });
+    const torch::Tensor values = action_values(online_, weights(), transitions.observations[0]);
+    const torch::Tensor chosen = values.gather(1, transitions.actions.to(torch::kInt64));
+    queue().join();
+    return targets - chosen;
+  }
+
+  torch::Tensor next_values(const torch::Tensor& observations) const {
+    const torch::Tensor values = action_values(target_, target_weights_, observations);
+    if (!setting_.loss.double_q) return values.amax(1, true);
+    const torch::Tensor inputs = online_.inputs(normalised_observations(layout(), weights(), observations));
+    return values.gather(1, online_.heads(inputs).argmax(1, true));
+  }
+
+  // Each network has statistics of its own.
+  torch::Tensor action_values(const TensorNetwork& network, const torch::Tensor& its_weights,
+                              const torch::Tensor& observations) const {
+    const torch::Tensor inputs = network.inputs(normalised_observations(layout(), its_weights, observations));
+    if (!setting_.loss.dueling) return network.heads(inputs);
+    const TensorNetwork::Outputs outputs = network.forward(inputs);
     return outputs.values + outputs.heads - outputs.heads.mean(1, true);
   }
 
-  torch::Tensor next_values() const {
+  void write_errors(std::span<const int> slots, std::span<float> errors) {
     const torch::NoGradGuard no_gradient;
-    const torch::Tensor values = action_values(target_, batch_[kNext]);
-    if (!setting_.double_q) return values.amax(1, true);
-    const torch::Tensor& next = batch_[kNextForOnline].numel() > 0 ? batch_[kNextForOnline] : batch_[kNext];
-    return values.gather(1, online_.heads(online_.inputs(next)).argmax(1, true));
+    load_state();
+    send_batch(slots);
+    errors_.copy_(errors_of(batch()).squeeze(1));
+    std::ranges::copy(queue().download(errors_.narrow(0, 0, std::ssize(errors)), error_download_), errors.begin());
   }
 
-  torch::Tensor errors_of(const DqnBatch& batch) {
-    batch_.send({batch.observations, batch.next_for_target, batch.next_for_online, batch.actions, batch.rewards,
-                 batch.discounts, batch.importance_weights});
-    const torch::Tensor targets = torch::addcmul(batch_[kRewards], batch_[kDiscounts], next_values());
-    return targets - action_values(online_, batch_[kObservations]).gather(1, batch_[kActions].to(torch::kInt64));
+  void count_update(bool is_last) override {
+    if (is_last) send_statistics();
+    std::span<const float> errors;
+    if (is_prioritised(setting_)) errors = queue().download(errors_, error_download_);
+    on_host().count_update(errors);
+    if (moves_target(setting_, on_host().finished_updates())) target_weights_.lerp_(weights(), target_weight(setting_));
   }
 
-  NetworkLayout layout_;
-  DqnLossSetting setting_;
-  std::int64_t weight_count_;  // the parameters before the normalisation statistics
-  torch::Tensor parameters_;
-  torch::Tensor target_parameters_;
-  torch::Tensor gradient_;
-  torch::Tensor loss_sum_;
+  Diagnostics diagnostics_of(const torch::Tensor& sums_on_host) const override {
+    return {.value_loss = sums_on_host.mean().item<double>() / updates_due()};
+  }
+
+  DqnSetting setting_;
+  torch::Tensor target_weights_;
   torch::Tensor errors_;
-  PackedColumns batch_;
+  GpuQueue::Transfer& error_download_;
   TensorNetwork online_;
   TensorNetwork target_;
-  TensorOptimiser optimiser_;
+  ReplayedWork update_;
 };
 
 }  // namespace
 
-std::unique_ptr<TensorDqn> make_tensor_dqn(const NetworkLayout& layout, const DqnSetting& setting) {
-  std::unique_ptr<TensorDqn> dqn;
-  NetworkDevice::run([&] { dqn = std::make_unique<AutogradDqn>(layout, setting); });
-  return dqn;
+std::unique_ptr<Learner> make_gpu_learner(const DqnSetting& setting, const GpuLearnerParts& parts,
+                                          std::unique_ptr<GpuQueue> queue) {
+  return std::make_unique<GpuDqn>(setting, parts, std::move(queue));
 }
 
 }  // namespace prl

@@ -58,13 +58,19 @@ TensorNetwork::TensorNetwork(const NetworkLayout& layout, const float* parameter
   log_std_ = view_of(parameters + layout.log_std_offset, {deviations}, device).requires_grad_();
 }
 
-void TensorNetwork::accumulate_in(float* gradient) {
-  for (Layer& layer : layers_) {
-    layer.weight.mutable_grad() = view_of(gradient + layer.place.weight_offset, layer.weight.sizes(), device_);
-    layer.bias.mutable_grad() = view_of(gradient + layer.place.bias_offset, layer.bias.sizes(), device_);
+void TensorNetwork::differentiate(const torch::Tensor& loss, const torch::Tensor& gradient) const {
+  std::vector<Layer> in_order = layers_;
+  std::ranges::sort(in_order, {}, [](const Layer& layer) { return layer.place.weight_offset; });
+  std::vector<torch::Tensor> leaves;
+  for (const Layer& layer : in_order) leaves.insert(leaves.end(), {layer.weight, layer.bias});
+  if (log_std_.defined()) leaves.push_back(log_std_);
+  std::vector<torch::Tensor> parts = torch::autograd::grad({loss}, leaves, {}, false, false, /*allow_unused=*/true);
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    parts[i] = parts[i].defined() ? parts[i].flatten() : torch::zeros({leaves[i].numel()}, gradient.options());
   }
-  if (log_std_.defined())
-    log_std_.mutable_grad() = view_of(gradient + layout_->log_std_offset, log_std_.sizes(), device_);
+  torch::Tensor trainable =
+      gradient.narrow(0, 0, static_cast<std::int64_t>(layout_->log_std_offset + layout_->log_std_count));
+  torch::cat_out(trainable, parts);
 }
 
 torch::Tensor TensorNetwork::apply(const Layer& layer, const torch::Tensor& x) const {

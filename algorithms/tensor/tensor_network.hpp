@@ -56,8 +56,8 @@ class TensorNetwork {
   // The values alone.
   torch::Tensor values(const torch::Tensor& observations) const;
 
-  // Backward passes add to `gradient`, [parameter_count] floats on the same device, from now on.
-  void accumulate_in(float* gradient);
+  // Writes the gradient of `loss`, a number, to the trainable part of the flat `gradient`, in one launch.
+  void differentiate(const torch::Tensor& loss, const torch::Tensor& gradient) const;
 
   // All layers: the convolutions, the stacks, the branches, the LSTMs, the heads.
   const std::vector<Layer>& layers() const { return layers_; }

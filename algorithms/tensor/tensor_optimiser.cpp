@@ -1,75 +1,59 @@
 #include "algorithms/tensor/tensor_optimiser.hpp"
 
-#include <algorithm>
-#include <cmath>
-
-#include "algorithms/optimisers/gradient_step.hpp"
-#include "algorithms/tensor/tensor_device.hpp"
-#include "algorithms/tensor/tensor_network.hpp"
+#include <optional>
+#include <utility>
 
 namespace prl {
+namespace {
 
-TensorOptimiser::TensorOptimiser(const torch::Tensor& parameters, const OptimiserSetting& setting, long total_rounds)
-    : setting_(setting),
-      total_rounds_(std::max(1L, total_rounds)),
-      parameters_(parameters),
-      first_moment_(torch::zeros_like(parameters)),
-      second_moment_(torch::zeros_like(parameters)) {}
-
-void TensorOptimiser::step(const torch::Tensor& gradient) {
-  step(gradient, setting_.anneal_learning_rate ? annealed(setting_.learning_rate) : setting_.learning_rate);
+// The fused Adam gives a tensor of up to 65,536 floats to one block of threads, which steps 2,048 at a time. One launch
+// takes up to 36 tensors.
+std::vector<torch::Tensor> pieces_for_adam(const torch::Tensor& flat) {
+  constexpr std::int64_t kAtOnce = 2048;
+  constexpr std::int64_t kMostPieces = 32;
+  const std::int64_t turns = (flat.numel() - 1) / (kAtOnce * kMostPieces) + 1;
+  return flat.split(turns * kAtOnce);
 }
 
-void TensorOptimiser::step(const torch::Tensor& gradient, float learning_rate) {
-  const torch::NoGradGuard no_gradient;
-  torch::Tensor clipped = gradient;
-  if (setting_.max_gradient_norm > 0.0F) {
-    clipped = gradient * (static_cast<double>(setting_.max_gradient_norm) / (gradient.norm() + 1e-6)).clamp_max(1.0);
+}  // namespace
+
+TensorOptimiser::TensorOptimiser(torch::Tensor parameters, torch::Tensor gradient, const OptimiserSetting& setting)
+    : setting_(setting), parameters_(std::move(parameters)), gradient_(std::move(gradient)) {
+  if (setting.max_gradient_norm > 0.0F) {
+    norm_offset_ = torch::full({}, 1e-6F / setting.max_gradient_norm, parameters_.options());
   }
-  ++updates_;
-  if (setting_.kind == OptimiserKind::kAdam) {
-    step_adam(clipped, static_cast<double>(learning_rate));
-  } else {
-    step_rmsprop(clipped, static_cast<double>(learning_rate));
+  if (setting.kind == OptimiserKind::kRmsProp) {
+    averages_ = {{"mean square", torch::zeros_like(parameters_)}};
+    return;
   }
+  averages_ = {{"first moment", torch::zeros_like(parameters_)}, {"second moment", torch::zeros_like(parameters_)}};
+  pieces_ = {pieces_for_adam(parameters_), pieces_for_adam(gradient_), pieces_for_adam(averages_[0].tensor),
+             pieces_for_adam(averages_[1].tensor)};
 }
 
-void TensorOptimiser::copy_state(TensorOptimiserState& to) const {
-  const auto copy = [](const torch::Tensor& moment, std::vector<float>& values) {
-    values.resize(static_cast<std::size_t>(moment.numel()));
-    copy_out(moment, values.data());
-  };
-  if (setting_.kind == OptimiserKind::kAdam) copy(first_moment_, to.first_moment);
-  copy(second_moment_, to.second_moment);
-  to.rounds = rounds_;
-  to.updates = updates_;
+void TensorOptimiser::step(const torch::Tensor& words) {
+  std::optional<torch::Tensor> divisor;
+  if (norm_offset_.defined()) {
+    divisor = norm_offset_.add(gradient_.norm(), 1.0 / static_cast<double>(setting_.max_gradient_norm)).clamp_min_(1.0);
+  }
+  if (setting_.kind == OptimiserKind::kRmsProp) {
+    if (divisor) gradient_.div_(*divisor);
+    step_rmsprop(words[0]);
+    return;
+  }
+  const AdamSetting& adam = setting_.adam;
+  const std::vector<torch::Tensor> numbers(pieces_[0].size(), words[1]);
+  at::_fused_adam_(pieces_[0], pieces_[1], pieces_[2], pieces_[3], {}, numbers, words[0],
+                   static_cast<double>(adam.beta1), static_cast<double>(adam.beta2), /*weight_decay=*/0.0,
+                   static_cast<double>(adam.epsilon), /*amsgrad=*/false, /*maximize=*/false, divisor);
 }
 
-void TensorOptimiser::restore_state(const TensorOptimiserState& from) {
-  const auto restore = [](const std::vector<float>& values, const torch::Tensor& moment) {
-    counted_copy(CopyPurpose::kControl, view_of(values.data(), moment.sizes()), moment);
-  };
-  if (setting_.kind == OptimiserKind::kAdam) restore(from.first_moment, first_moment_);
-  restore(from.second_moment, second_moment_);
-  rounds_ = from.rounds;
-  updates_ = from.updates;
-}
-
-void TensorOptimiser::step_adam(const torch::Tensor& gradient, double learning_rate) {
-  const auto beta1 = static_cast<double>(setting_.adam.beta1), beta2 = static_cast<double>(setting_.adam.beta2);
-  const auto t = static_cast<double>(updates_);
-  first_moment_.mul_(beta1).add_(gradient, 1.0 - beta1);
-  second_moment_.mul_(beta2).addcmul_(gradient, gradient, 1.0 - beta2);
-  const torch::Tensor root = second_moment_.sqrt().mul_(1.0 / std::sqrt(1.0 - std::pow(beta2, t)));
-  parameters_.addcdiv_(first_moment_, root.add_(static_cast<double>(setting_.adam.epsilon)),
-                       -learning_rate / (1.0 - std::pow(beta1, t)));
-}
-
-void TensorOptimiser::step_rmsprop(const torch::Tensor& gradient, double learning_rate) {
+void TensorOptimiser::step_rmsprop(const torch::Tensor& learning_rate) {
   const auto decay = static_cast<double>(setting_.rmsprop.decay);
-  second_moment_.mul_(decay).addcmul_(gradient, gradient, 1.0 - decay);
-  parameters_.addcdiv_(gradient, (second_moment_ + static_cast<double>(setting_.rmsprop.epsilon)).sqrt_(),
-                       -learning_rate);
+  const torch::Tensor& mean_square = averages_[0].tensor;
+  mean_square.mul_(decay).addcmul_(gradient_, gradient_, 1.0 - decay);
+  const torch::Tensor root = (mean_square + static_cast<double>(setting_.rmsprop.epsilon)).sqrt_();
+  parameters_.addcdiv_(gradient_ * learning_rate, root, -1.0);
 }
 
 }  // namespace prl

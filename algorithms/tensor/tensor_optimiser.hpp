@@ -1,44 +1,46 @@
 // Clipping by the global norm, then Adam or RMSProp, on flat tensors of whatever device: the steps of
 // algorithms/optimisers/gradient_step.hpp, adam.hpp and rmsprop.hpp, which have the equations.
 //
-// The norm stays on the device, so that the host never waits for it.
+// The norm, the learning rate and the step's number lie on the device, so a step can be replayed. Adam is one launch.
 #pragma once
 
 #include <torch/torch.h>
 
+#include <cstdint>
+#include <vector>
+
 #include "algorithms/optimisers/optimiser.hpp"
-#include "algorithms/tensor/tensor_learner.hpp"
+#include "algorithms/tensor/replayed_work.hpp"
 
 namespace prl {
 
+// Floats that describe a step: its learning rate, and its number, which counts from 1.
+inline constexpr std::int64_t kStepWords = 2;
+
+inline void describe_step(float learning_rate, long finished_updates, float* words) {
+  words[0] = learning_rate;
+  words[1] = static_cast<float>(finished_updates + 1);
+}
+
 class TensorOptimiser {
  public:
-  // Steps `parameters` in place.
-  TensorOptimiser(const torch::Tensor& parameters, const OptimiserSetting& setting, long total_rounds);
+  // Steps `parameters` in place by `gradient`, which it overwrites. The setting's learning rate is not read.
+  TensorOptimiser(torch::Tensor parameters, torch::Tensor gradient, const OptimiserSetting& setting);
 
-  void step(const torch::Tensor& gradient);
-  // For a caller that anneals the learning rate itself.
-  void step(const torch::Tensor& gradient, float learning_rate);
-  void finish_round() { ++rounds_; }
-  long rounds() const { return rounds_; }
+  void step(const torch::Tensor& words);
 
-  // What is left of `initial` in this round, if it is annealed like a learning rate.
-  float annealed(float initial) const { return annealed_learning_rate(initial, rounds_, total_rounds_); }
-
-  void copy_state(TensorOptimiserState& to) const;
-  void restore_state(const TensorOptimiserState& from);
+  // Under the names that they have in the CPU's checkpoints.
+  const NamedTensors& averages() const { return averages_; }
 
  private:
-  void step_adam(const torch::Tensor& gradient, double learning_rate);
-  void step_rmsprop(const torch::Tensor& gradient, double learning_rate);
+  void step_rmsprop(const torch::Tensor& learning_rate);
 
   OptimiserSetting setting_;
-  long total_rounds_;
   torch::Tensor parameters_;
-  torch::Tensor first_moment_;
-  torch::Tensor second_moment_;  // RMSProp's mean square
-  long rounds_ = 0;
-  long updates_ = 0;
+  torch::Tensor gradient_;
+  torch::Tensor norm_offset_;  // 1e-6 / max_gradient_norm
+  NamedTensors averages_;
+  std::vector<std::vector<torch::Tensor>> pieces_;  // of the parameters, the gradient, and each average
 };
 
 }  // namespace prl

@@ -16,7 +16,13 @@ torch::Tensor one_step_later(const torch::Tensor& steps) {
   return torch::cat({steps.slice(0, 1), steps.slice(0, 0, 1)});
 }
 
-// Solves the header's recursion for the terms d and the factors k.
+torch::Tensor temporal_differences(const RewardTensors& steps, const torch::Tensor& cut, double gamma) {
+  const torch::Tensor next_values = torch::where(cut, steps.bootstrap, one_step_later(steps.values));
+  return steps.rewards + gamma * next_values - steps.values;
+}
+
+}  // namespace
+
 torch::Tensor scan_backwards(const torch::Tensor& terms, const torch::Tensor& factors, const torch::Tensor& cut) {
   torch::Tensor sums = terms.clone();
   const torch::Tensor products = factors.masked_fill(cut, 0.0);
@@ -28,13 +34,6 @@ torch::Tensor scan_backwards(const torch::Tensor& terms, const torch::Tensor& fa
   }
   return sums;
 }
-
-torch::Tensor temporal_differences(const RewardTensors& steps, const torch::Tensor& cut, double gamma) {
-  const torch::Tensor next_values = torch::where(cut, steps.bootstrap, one_step_later(steps.values));
-  return steps.rewards + gamma * next_values - steps.values;
-}
-
-}  // namespace
 
 ReturnTensors tensor_advantages(const RewardTensors& steps, float gamma, float lambda) {
   const torch::Tensor cut = where_cut(steps.ends);

@@ -25,6 +25,9 @@ struct ReturnTensors {
   torch::Tensor targets;
 };
 
+// Solves the recursion for the terms d and the factors k. The last step must be cut.
+torch::Tensor scan_backwards(const torch::Tensor& terms, const torch::Tensor& factors, const torch::Tensor& cut);
+
 ReturnTensors tensor_advantages(const RewardTensors& steps, float gamma, float lambda);
 ReturnTensors tensor_vtrace(const RewardTensors& steps, const torch::Tensor& log_ratios,
                             const VtraceCoefficients& coefficients);

@@ -1,184 +1,193 @@
-#include "algorithms/tensor/tensor_sac.hpp"
-
+// SAC on a GPU: the equations of algorithms/sac/sac.hpp and sac_loss.hpp, with the derivatives that sac_loss.cpp has.
+//
+// An update is one graph, and takes as long as its longest chain of small kernels. So the policy takes s and s' in one
+// pass, both critics take (s, a) and (s, pi(s)) in one pass, and all that no derivative waits for is a side branch.
 #include <torch/torch.h>
 
 #include <array>
 #include <cmath>
 #include <cstdint>
 #include <numbers>
-#include <vector>
+#include <utility>
 
 #include "algorithms/sac/sac.hpp"
-#include "algorithms/tensor/network_device.hpp"
-#include "algorithms/tensor/packed_columns.hpp"
-#include "algorithms/tensor/tensor_mlp.hpp"
-#include "algorithms/tensor/tensor_optimiser.hpp"
+#include "algorithms/tensor/gpu_replay_learner.hpp"
+#include "algorithms/tensor/stacked_mlps.hpp"
+#include "algorithms/tensor/tensor_normalisation.hpp"
 #include "core/policies/action_distribution.hpp"
 #include "core/policies/squashed_policy.hpp"
 
 namespace prl {
 namespace {
 
-using TwinCritics = std::array<TensorMlp, 2>;
+// What each row adds up. The squared errors are those of two critics.
+enum : std::uint8_t { kSquaredErrors = 0, kEntropies = 2, kPolicyLosses, kSacSums };
 
-TwinCritics critics_on(const NetworkLayout& layout, const torch::Tensor& parameters, const torch::Tensor& gradient) {
-  return {TensorMlp(layout.critics.at(0), layout.spec.activation, parameters, gradient),
-          TensorMlp(layout.critics.at(1), layout.spec.activation, parameters, gradient)};
-}
-
-torch::Tensor smaller_value(const TwinCritics& critics, const torch::Tensor& observations,
-                            const torch::Tensor& actions) {
-  const torch::Tensor inputs = torch::cat({observations, actions}, 1);
-  const torch::Tensor first = critics[0].forward(inputs);
-  const torch::Tensor second = critics[1].forward(inputs);
-  return torch::where(second < first, second, first);
-}
-
-class AutogradSac final : public TensorSac {
+class GpuSac final : public GpuReplayLearner {
  public:
-  AutogradSac(const NetworkLayout& layout, const SacSetting& setting, int rows)
-      : setting_(setting),
-        first_target_(static_cast<std::int64_t>(layout.acting_count)),
-        temperature_offset_(static_cast<std::int64_t>(layout.log_temperature_offset)),
-        parameters_(torch::zeros({static_cast<std::int64_t>(layout.parameter_count)},
-                                 torch::dtype(torch::kFloat32).device(NetworkDevice(layout).device()))),
-        targets_(torch::zeros_like(parameters_)),
-        gradient_(torch::zeros_like(parameters_)),
-        sums_(torch::zeros({3}, parameters_.options())),
-        batch_(columns_of(layout.spec, rows, parameters_.device())),
-        policy_({layout.stacks.front(), layout.policy_head}, layout.spec.activation, parameters_, gradient_),
-        critics_(critics_on(layout, parameters_, gradient_)),
-        constant_critics_(critics_on(layout, parameters_, {})),
-        target_critics_(critics_on(layout, targets_, {})),
-        optimiser_(parameters_, {OptimiserKind::kAdam, setting.learning_rate, false, 0.0F, {}, kSacAdam}, 1) {}
-
-  void load(std::span<const float> parameters, std::span<const float> targets) override {
-    NetworkDevice::run([&] {
-      counted_copy(CopyPurpose::kWeights, view_of(parameters.data(), parameters_.sizes()), parameters_);
-      counted_copy(CopyPurpose::kWeights, view_of(targets.data(), targets_.sizes()), targets_);
-    });
-  }
-
-  void restore_optimiser(const TensorOptimiserState& from) override {
-    NetworkDevice::run([&] { optimiser_.restore_state(from); });
-  }
-
-  void compute_gradient(const SacBatch& batch) override {
-    NetworkDevice::run([&] {
-      batch_.send({batch.observations, batch.next_observations, batch.actions, batch.noise, batch.next_noise,
-                   batch.rewards, batch.discounts});
-      differentiate();
-    });
-  }
-
-  void step(float learning_rate) override {
-    NetworkDevice::run([&] {
-      optimiser_.step(gradient_, learning_rate);
-      targets_.slice(0, first_target_).lerp_(parameters_.slice(0, first_target_), static_cast<double>(setting_.tau));
-    });
-  }
-
-  void copy_gradient(std::span<float> to) const override {
-    NetworkDevice::run([&] { copy_out(CopyPurpose::kGradients, gradient_, to.data()); });
-  }
-
-  void copy_parameters(std::span<float> to) const override {
-    NetworkDevice::run([&] { copy_out(CopyPurpose::kWeights, parameters_, to.data()); });
-  }
-
-  void copy_state(std::span<float> targets, TensorOptimiserState& optimiser) const override {
-    NetworkDevice::run([&] {
-      copy_out(targets_, targets.data());
-      optimiser_.copy_state(optimiser);
-    });
-  }
-
-  void clear_sums() override {
-    NetworkDevice::run([&] { sums_.zero_(); });
-  }
-
-  SacSums sums() const override {
-    std::array<float, 3> sums{};
-    NetworkDevice::run([&] { copy_out(sums_, sums.data()); });
-    return {static_cast<double>(sums[0]), static_cast<double>(sums[1]), static_cast<double>(sums[2])};
+  GpuSac(const SacSetting& setting, const GpuLearnerParts& parts, std::unique_ptr<GpuQueue> own_queue)
+      : GpuReplayLearner(parts, std::move(own_queue), {OptimiserKind::kAdam, 0.0F, false, 0.0F, {}, kSacAdam},
+                         2 * parts.layout.spec.head_size, kSacSums),
+        setting_(setting),
+        weight_(1.0 / setting.batch),
+        state_size_(layout().spec.observation_size),
+        action_size_(layout().spec.head_size),
+        target_weights_(torch::zeros_like(weights())),
+        policy_inputs_(torch::ones({2, rows(), state_size_ + 1}, queue().floats())),
+        critic_inputs_(torch::ones({3, rows(), state_size_ + action_size_ + 1}, queue().floats())),
+        policy_(std::array{MlpLayout{layout().stacks.front(), layout().policy_head}}, layout().spec.activation,
+                weights(), policy_inputs_.flatten(0, 1)),
+        critics_(layout().critics, layout().spec.activation, weights(), critic_inputs_.narrow(0, 0, 2).flatten(0, 1)),
+        targets_(layout().critics, layout().spec.activation, target_weights_, critic_inputs_[2]),
+        d_heads_(policy_.prepare_backward(rows())[0]),
+        d_values_(critics_.prepare_backward(2 * rows())),
+        d_smaller_(torch::eye(2, queue().floats()).mul_(-weight_).view({2, 2, 1, 1})) {
+    keep("target parameters", of_critics(target_weights_));
+    update_.emplace(replayed("SAC's update", [this] { learn(); }));
   }
 
  private:
-  enum : std::uint8_t { kObservations, kNextObservations, kActions, kNoise, kNextNoise, kRewards, kDiscounts };
-
-  static PackedColumns columns_of(const NetworkSpec& spec, int rows, torch::Device device) {
-    const int actions = spec.head_size;
-    return {rows, {spec.observation_size, spec.observation_size, actions, actions, actions, 1, 1}, device};
-  }
-
+  // Of the actions at s and at s', [2][rows][action_size] each.
   struct Sample {
-    torch::Tensor actions;    // [rows][actions]
-    torch::Tensor log_probs;  // [rows][1]
+    torch::Tensor raw_log_stds;
+    torch::Tensor log_stds;
+    torch::Tensor noise;
+    torch::Tensor offsets;  // from the means
+    torch::Tensor unsquashed;
   };
 
-  // The policy of core/policies/squashed_policy.hpp, with log(1 - tanh(u)^2) = 2 (log 2 - u - softplus(-2 u)).
-  Sample sample(const torch::Tensor& observations, const torch::Tensor& noise) const {
-    const std::vector<torch::Tensor> heads = policy_.forward(observations).chunk(2, 1);
-    const torch::Tensor log_stds = heads[1].clamp(clipped_log_std(-INFINITY), clipped_log_std(INFINITY));
-    const torch::Tensor u = heads[0] + log_stds.exp() * noise;
-    const torch::Tensor log_densities = -0.5 * noise.square() - log_stds - static_cast<double>(kHalfLogTwoPi);
-    const torch::Tensor log_slopes = 2.0 * (std::numbers::ln2 - u - torch::softplus(-2.0 * u));
-    return {u.tanh(), (log_densities - log_slopes).sum(1, true)};
+  void launch(int /*update*/) override {
+    send_drawn_batch();
+    update_->run();
   }
 
-  torch::Tensor soft_returns(const torch::Tensor& alpha) const {
-    const torch::NoGradGuard no_gradient;
-    const Sample next = sample(batch_[kNextObservations], batch_[kNextNoise]);
-    const torch::Tensor next_values = smaller_value(target_critics_, batch_[kNextObservations], next.actions);
-    return batch_[kRewards] + batch_[kDiscounts] * (next_values - alpha * next.log_probs);
+  void learn() {
+    const BatchTensors transitions = batch();
+    const torch::Tensor observations = normalised_observations(layout(), weights(), transitions.observations);
+    torch::Tensor alpha;
+    torch::Tensor d_entropy;  // the policy loss's derivative by a row's -log pi
+    queue().fork([&] {
+      critic_inputs_.slice(0, 1).narrow(2, 0, state_size_).copy_(observations);
+      critic_inputs_[0].narrow(1, 0, state_size_).copy_(observations[0]);
+      actions()[0].copy_(transitions.actions);
+      alpha = of_temperature(weights()).exp().mul_(setting_.temperature);
+      d_entropy = alpha * -weight_;
+    });
+    const Sample sample = sample_actions(observations);
+    queue().join();
+
+    torch::Tensor next_values;
+    queue().fork([&] { next_values = targets_.forward().amin(0); });
+    const torch::Tensor values = critics_.forward();
+    const torch::Tensor policy_values = values.slice(1, rows());
+    const torch::Tensor entropies = negative_log_probs(sample);
+    torch::Tensor d_policy_values = d_values_.slice(1, rows());
+    torch::where_out(d_policy_values, policy_values[1] < policy_values[0], d_smaller_[1], d_smaller_[0]);
+    queue().join();
+
+    const torch::Tensor soft_values = next_values.addcmul(alpha, entropies[1]);
+    const torch::Tensor errors = values.narrow(1, 0, rows()) - transitions.rewards.addcmul(transitions.discounts, soft_values);
+    torch::Tensor d_errors = d_values_.narrow(1, 0, rows());
+    torch::mul_out(d_errors, errors, weight_);
+    queue().fork([&] { add_sums(errors, entropies[0], policy_values, alpha); });
+    critics_.backward(queue(), rows(), flat_gradient());
+    pass_back_sample(sample, critics_.input_derivatives(rows(), state_size_), d_entropy);
+    policy_.backward(queue(), rows(), flat_gradient());
+    queue().join();
+
+    if (computes_only_gradient()) return;
+    optimiser().step(step_words());
+    of_critics(target_weights_).lerp_(of_critics(weights()), setting_.tau);
   }
 
-  // Each loss reaches only its own network's parameters, so one backward pass of their sum gives both gradients.
-  void differentiate() {
-    const double weight = 1.0 / setting_.batch;
-    const torch::Tensor alpha =
-        static_cast<double>(setting_.temperature) * parameters_.narrow(0, temperature_offset_, 1).exp();
-    const torch::Tensor returns = soft_returns(alpha);
-    const torch::Tensor inputs = torch::cat({batch_[kObservations], batch_[kActions]}, 1);
-    const torch::Tensor errors = torch::cat({critics_[0].forward(inputs), critics_[1].forward(inputs)}, 1) - returns;
-    const torch::Tensor critic_loss = 0.5 * weight * errors.square().sum();
+  // The policy of core/policies/squashed_policy.hpp. Its actions go to the critics' inputs.
+  Sample sample_actions(const torch::Tensor& observations) {
+    policy_inputs_.narrow(2, 0, state_size_).copy_(observations);
+    const torch::Tensor heads = policy_.forward().view({2, rows(), 2 * action_size_});
+    Sample sample;
+    sample.raw_log_stds = heads.slice(2, action_size_);
+    sample.log_stds = sample.raw_log_stds.clamp(clipped_log_std(-INFINITY), clipped_log_std(INFINITY));
+    sample.noise = numbers().view({2, rows(), action_size_});
+    sample.offsets = sample.log_stds.exp().mul_(sample.noise);
+    sample.unsquashed = heads.narrow(2, 0, action_size_) + sample.offsets;
+    torch::Tensor sampled = actions().slice(0, 1);
+    torch::tanh_out(sampled, sample.unsquashed);
+    return sample;
+  }
 
-    const Sample own = sample(batch_[kObservations], batch_[kNoise]);
-    const torch::Tensor values = smaller_value(constant_critics_, batch_[kObservations], own.actions);
-    const torch::Tensor policy_loss = weight * (alpha * own.log_probs - values).sum();
-    gradient_.zero_();
-    (policy_loss + critic_loss).backward();
+  // With log(1 - tanh(u)^2) = 2 log 2 - 2 u + 4 softplus(u, beta = -2). [2][rows][1]
+  torch::Tensor negative_log_probs(const Sample& sample) const {
+    const torch::Tensor terms = sample.log_stds.add(torch::softplus(sample.unsquashed, -2.0), 4.0);
+    terms.sub_(sample.unsquashed, 2.0).addcmul_(sample.noise, sample.noise, 0.5);
+    const double constant = static_cast<double>(kHalfLogTwoPi) + 2.0 * std::numbers::ln2;
+    return terms.sum(2, true).add_(constant * static_cast<double>(action_size_));
+  }
 
-    const torch::NoGradGuard no_gradient;
-    const torch::Tensor entropy = -weight * own.log_probs.sum();
-    sums_.add_(torch::stack({policy_loss, critic_loss, entropy}));
+  // d log pi / d u = 2 tanh(u) at constant noise, and d log pi / d log sigma = -1 at constant u.
+  void pass_back_sample(const Sample& sample, const torch::Tensor& d_actions, const torch::Tensor& d_entropy) const {
+    const torch::Tensor sampled = actions()[1];
+    torch::Tensor d_means = d_heads_.narrow(1, 0, action_size_);
+    torch::addcmul_out(d_means, torch::tanh_backward(d_actions, sampled), sampled, d_entropy, -2.0);
+    torch::Tensor d_log_stds = d_heads_.slice(1, action_size_);
+    torch::hardtanh_backward_out(d_log_stds, d_entropy.addcmul(d_means, sample.offsets[0]), sample.raw_log_stds[0],
+                                 clipped_log_std(-INFINITY), clipped_log_std(INFINITY));
+  }
+
+  // Also writes the temperature's gradient.
+  void add_sums(const torch::Tensor& errors, const torch::Tensor& entropies, const torch::Tensor& policy_values,
+                const torch::Tensor& alpha) const {
+    sums().narrow(0, kSquaredErrors, 2).addcmul_(errors, errors);
+    sums()[kEntropies].add_(entropies);
+    sums()[kPolicyLosses].sub_(policy_values.amin(0).addcmul_(alpha, entropies));
     if (!setting_.learn_temperature) return;
-    const double target =
-        static_cast<double>(setting_.target_entropy) * static_cast<double>(own.actions.numel()) * weight;
-    gradient_.narrow(0, temperature_offset_, 1).copy_(entropy - target);
+    const double target = static_cast<double>(setting_.target_entropy) * static_cast<double>(action_size_ * rows());
+    torch::Tensor derivative = of_temperature(flat_gradient());
+    torch::mul_out(derivative, entropies.sum(0).sub_(target), weight_);
+  }
+
+  void count_update(bool is_last) override {
+    if (is_last) send_statistics();
+    on_host().count_update({});
+  }
+
+  Diagnostics diagnostics_of(const torch::Tensor& sums_on_host) const override {
+    const torch::Tensor means = sums_on_host.mean(1).div_(updates_due());
+    const auto* const mean = means.const_data_ptr<double>();
+    return {.policy_loss = mean[kPolicyLosses],
+            .value_loss = 0.5 * (mean[kSquaredErrors] + mean[kSquaredErrors + 1]),
+            .entropy = mean[kEntropies],
+            .temperature = on_host().diagnostics().temperature};
+  }
+
+  torch::Tensor actions() const { return critic_inputs_.narrow(2, state_size_, action_size_); }
+  torch::Tensor of_critics(const torch::Tensor& flat) const {
+    return flat.slice(0, static_cast<std::int64_t>(layout().acting_count));
+  }
+  torch::Tensor of_temperature(const torch::Tensor& flat) const {
+    return flat.narrow(0, static_cast<std::int64_t>(layout().log_temperature_offset), 1);
   }
 
   SacSetting setting_;
-  std::int64_t first_target_;
-  std::int64_t temperature_offset_;
-  torch::Tensor parameters_;
-  torch::Tensor targets_;
-  torch::Tensor gradient_;
-  torch::Tensor sums_;  // in the order of SacSums
-  PackedColumns batch_;
-  TensorMlp policy_;
-  TwinCritics critics_;
-  TwinCritics constant_critics_;  // the same weights, for the policy's loss
-  TwinCritics target_critics_;
-  TensorOptimiser optimiser_;
+  double weight_;  // of a row in the whole batch
+  std::int64_t state_size_;
+  std::int64_t action_size_;
+  torch::Tensor target_weights_;
+  torch::Tensor policy_inputs_;  // s and s'
+  torch::Tensor critic_inputs_;  // (s, a), (s, pi(s)) and (s', pi(s'))
+  StackedMlps policy_;
+  StackedMlps critics_;
+  StackedMlps targets_;
+  torch::Tensor d_heads_;
+  torch::Tensor d_values_;
+  torch::Tensor d_smaller_;  // [i]: the policy loss's derivatives by both critics, if critic i has the smaller value
+  std::optional<ReplayedWork> update_;
 };
 
 }  // namespace
 
-std::unique_ptr<TensorSac> make_tensor_sac(const NetworkLayout& layout, const SacSetting& setting, int rows) {
-  std::unique_ptr<TensorSac> sac;
-  NetworkDevice::run([&] { sac = std::make_unique<AutogradSac>(layout, setting, rows); });
-  return sac;
+std::unique_ptr<Learner> make_gpu_learner(const SacSetting& setting, const GpuLearnerParts& parts,
+                                          std::unique_ptr<GpuQueue> queue) {
+  return std::make_unique<GpuSac>(setting, parts, std::move(queue));
 }
 
 }  // namespace prl

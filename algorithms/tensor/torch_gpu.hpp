@@ -12,6 +12,8 @@ struct TorchGpu {
   bool tf32 = false;           // whether products or convolutions may round their operands to TF32
   bool deterministic = false;  // whether cuDNN is held to its deterministic algorithms
   std::size_t peak_bytes = 0;  // that LibTorch's allocator has reserved; 0 before its first tensor, or before torch 2.9
+  long graph_replays = 0;      // of CUDA graphs so far
+  long graph_fallbacks = 0;    // graphs that failed, and whose work is launched eagerly
 };
 
 // The first call loads LibTorch and starts the driver, so it must come before LibTorch computes and after any fork.

@@ -1,5 +1,7 @@
 #include "algorithms/tensor/torch_library.hpp"
 
+#include <stdexcept>
+
 #include "core/process/torch_symbol.hpp"
 
 namespace prl {
@@ -16,6 +18,14 @@ const TorchLibrary& load_torch_library() {
 const TorchLibrary& torch_library() {
   static const TorchLibrary& library = load_torch_library();
   return library;
+}
+
+TorchGpu ask_torch_for_gpu() {
+  try {
+    return torch_library().describe_gpu();
+  } catch (const std::runtime_error& error) {
+    return {.reason = error.what()};
+  }
 }
 
 }  // namespace prl

@@ -5,9 +5,8 @@
 //   backward   dW_l = h_{l-1}^T delta_l,  db_l = sum over rows of delta_l,  delta_{l-1} = (delta_l W_l^T) act'(h_{l-1})
 //
 // Source: algorithms/networks/flat_network.hpp and ppo_loss.hpp, which tests hold it against. Deviation: other orders of the sums, so
-// other bits by rounding. A block adds the gradients of its tiles up in a slice of memory of its own, an element always in
-// the same thread and in the same order, and slices are added up in the order of the blocks (device/learning/adam_step.hpp): no
-// atomics, the same bits in every launch.
+// other bits by rounding. A block has one stack, and adds the gradients of its tiles up in a slice of memory, an element
+// always in the same thread and in the same order. The caller adds the slices up: no atomics, the same bits in every launch.
 #pragma once
 
 #include <array>
@@ -15,12 +14,11 @@
 #include <cstdint>
 
 #include "algorithms/networks/policy_derivative.hpp"
+#include "algorithms/ppo/fused_gradient.hpp"
 #include "algorithms/ppo/ppo_row.hpp"
 #include "core/environment.hpp"
 #include "core/numerics/float_math.hpp"
 #include "core/numerics/loop_hints.hpp"
-#include "core/rollouts/time_major_segment.hpp"
-#include "device/learning/row_shuffle.hpp"
 #include "device/networks/dense_gradient.hpp"
 #include "device/networks/dense_tile.hpp"
 #include "device/networks/narrow_head.hpp"
@@ -29,13 +27,6 @@
 
 namespace prl {
 
-// The rows of a minibatch: positions [begin, begin + rows) of an epoch's order.
-struct MinibatchRows {
-  RowShuffle order;
-  std::uint32_t begin = 0;
-  std::uint32_t rows = 0;
-};
-
 template <Environment E>
 struct PpoGradient {
   static constexpr std::int32_t kHeadSize = E::kDiscrete ? E::kActionCount : E::kActionSize;
@@ -43,22 +34,13 @@ struct PpoGradient {
   static constexpr std::size_t kWidth = kRolloutWidth;
 
   struct Own {
-    static constexpr std::uint32_t kNoRow = ~0U;
-    // One word: a second one would be spilled, at 128 registers.
-    std::uint32_t row = kNoRow;
     DenseTile tile;  // not initialised: sums begin with biases
   };
 
   RolloutNetwork network;
   PpoLossSetting loss;
-  const float* parameters = nullptr;
-  TimeMajorSegment segment;
-  const float* advantages = nullptr;         // [T][N]
-  const float* returns = nullptr;            // [T][N]
-  const float* advantage_moments = nullptr;  // what is subtracted from the minibatch's advantages, and then multiplied
-  MinibatchRows minibatch;
-  std::int32_t blocks = 1;
-  float* partial_gradients = nullptr;  // [blocks][parameter_count], written
+  FusedMinibatch batch;
+  std::int32_t slices = 1;  // of batch.partial_gradients; each has a block for every stack
 
   // Where in a block's shared memory, in floats: observations [size][row]; one layer's activations [unit][row], which its
   // delta replaces; derivatives by the heads' outputs, the value's last, and by the log standard deviations, [output][row].
@@ -66,7 +48,6 @@ struct PpoGradient {
   static constexpr std::size_t kOutputsAt = kLayerAt + kWidth * kRows;
   static constexpr std::size_t kSharedBytes = (kOutputsAt + (2 * kHeadSize + 1) * kRows) * sizeof(float);
   static_assert(kSharedBytes <= kResidentBlockBytes);
-  std::size_t shared_bytes() const { return kSharedBytes; }
 
   // In its scratch memory: a layer's weights transposed, and biases of 0; then the activations of all layers but the last,
   // which the backward pass needs again.
@@ -76,18 +57,17 @@ struct PpoGradient {
   template <typename Block>
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void run(Block& block) const {
     block.phase([&](const ThreadIndex& index, Own&) { begin(index); });
-    const auto tiles = static_cast<std::int32_t>((minibatch.rows + kRows - 1) / kRows);
+    const auto tiles = static_cast<std::int32_t>((static_cast<std::size_t>(batch.size) + kRows - 1) / kRows);
     PRL_DEVICE_ROLLED
-    for (std::int32_t first = 0; first < tiles; first += blocks) {
-      block.phase([&](const ThreadIndex& index, Own& own) { load(index, first + index.block, own, shared_of(block)); });
-      PRL_DEVICE_ROLLED
-      for (std::int32_t stack = 0; stack < (network.shared_trunk ? 1 : 2); ++stack) {
-        forward(block, stack);
-        block.phase([&](const ThreadIndex& index, Own& own) { derive_outputs(stack, index, own, shared_of(block)); });
-        block.phase([&](const ThreadIndex& index, Own&) { add_head_gradients(stack, index, shared_of(block)); });
-        block.phase([&](const ThreadIndex& index, Own&) { derive_last_layer(stack, index, shared_of(block)); });
-        backward(block, stack);
-      }
+    for (std::int32_t first = 0; first < tiles; first += slices) {
+      block.phase([&](const ThreadIndex& index, Own&) { load(index, position_of(index, first), shared_of(block)); });
+      forward(block);
+      block.phase([&](const ThreadIndex& index, Own&) {
+        derive_outputs(stack_of(index), index, position_of(index, first), shared_of(block));
+      });
+      block.phase([&](const ThreadIndex& index, Own&) { add_head_gradients(stack_of(index), index, shared_of(block)); });
+      block.phase([&](const ThreadIndex& index, Own&) { derive_last_layer(stack_of(index), index, shared_of(block)); });
+      backward(block);
     }
   }
 
@@ -98,17 +78,38 @@ struct PpoGradient {
   }
   PRL_HOST_DEVICE bool has_policy(std::int32_t stack) const { return stack == 0; }
   PRL_HOST_DEVICE bool has_value(std::int32_t stack) const { return stack == 1 || network.shared_trunk; }
-  PRL_HOST_DEVICE const DenseLayer& layer_of(std::int32_t stack, std::int32_t l) const {
-    return network.stacks[static_cast<std::size_t>(stack)][static_cast<std::size_t>(l)];
+  PRL_HOST_DEVICE std::int32_t stack_of(const ThreadIndex& index) const {
+    return network.shared_trunk ? 0 : index.block % 2;
+  }
+  PRL_HOST_DEVICE std::int32_t slice_of(const ThreadIndex& index) const {
+    return network.shared_trunk ? index.block : index.block / 2;
+  }
+  // Of the thread's row in the minibatch. The last tiles reach beyond its end.
+  PRL_HOST_DEVICE std::int32_t position_of(const ThreadIndex& index, std::int32_t first_tile) const {
+    return (first_tile + slice_of(index)) * kRolloutThreads + index.thread;
+  }
+  PRL_HOST_DEVICE const DenseLayer& layer_of(const ThreadIndex& index, std::int32_t l) const {
+    return network.stacks[static_cast<std::size_t>(stack_of(index))][static_cast<std::size_t>(l)];
   }
   PRL_HOST_DEVICE float* partial(const ThreadIndex& index) const {
-    return partial_gradients + static_cast<std::size_t>(index.block) * network.parameter_count;
+    return batch.partial_gradients + static_cast<std::size_t>(slice_of(index)) * network.parameter_count;
+  }
+  PRL_HOST_DEVICE float& term(std::int32_t which, std::int32_t position) const {
+    return batch.terms[static_cast<std::int64_t>(which) * batch.size + position];
+  }
+
+  // As NetworkLayout::network_of().
+  PRL_HOST_DEVICE std::int32_t stack_of_parameter(std::size_t p) const {
+    if (network.shared_trunk) return 0;
+    const bool in_stack = p >= network.stacks[1][0].weight_offset && p < network.policy_head.weight_offset;
+    const bool in_head = p >= network.value_head.weight_offset && p < network.log_std_offset;
+    return in_stack || in_head ? 1 : 0;
   }
 
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void begin(const ThreadIndex& index) const {
     PRL_DEVICE_ROLLED
     for (std::size_t p = static_cast<std::size_t>(index.thread); p < network.parameter_count; p += kRows) {
-      partial(index)[p] = 0.0F;
+      if (stack_of_parameter(p) == stack_of(index)) partial(index)[p] = 0.0F;
     }
   }
 
@@ -117,24 +118,22 @@ struct PpoGradient {
     return block.scratch() + kSavedAt + static_cast<std::size_t>(l) * kWidth * kRows;
   }
 
-  PRL_HOST_DEVICE PRL_DEVICE_INLINE void load(const ThreadIndex& index, std::int32_t tile, Own& own,
-                                              float* shared) const {
-    const std::size_t position = static_cast<std::size_t>(tile) * kRows + static_cast<std::size_t>(index.thread);
-    const bool active = position < minibatch.rows;
-    own.row = active ? minibatch.order.row(minibatch.begin + static_cast<std::uint32_t>(position)) : Own::kNoRow;
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE void load(const ThreadIndex& index, std::int32_t position, float* shared) const {
+    const bool active = position < batch.size;
+    const auto row = static_cast<std::size_t>(active ? batch.rows[position] : 0);
     float* observations = shared + index.thread;
     for (std::size_t k = 0; k < E::kObservationSize; ++k) {
-      observations[k * kRows] = active ? segment.observations[std::size_t{own.row} * E::kObservationSize + k] : 0.0F;
+      observations[k * kRows] = active ? batch.segment.observations[row * E::kObservationSize + k] : 0.0F;
     }
   }
 
   template <typename Block>
-  PRL_HOST_DEVICE PRL_DEVICE_INLINE void forward(Block& block, std::int32_t stack) const {
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE void forward(Block& block) const {
     PRL_DEVICE_ROLLED
     for (std::int32_t l = 0; l < network.layers; ++l) {
       block.phase([&](const ThreadIndex& index, Own& own) {
         if (l > 0) save_layer(index.thread, shared_of(block) + kLayerAt, saved_of(block, l - 1));
-        multiply_tile(layer_of(stack, l), parameters, shared_of(block) + (l == 0 ? 0 : kLayerAt), index.thread,
+        multiply_tile(layer_of(index, l), batch.parameters, shared_of(block) + (l == 0 ? 0 : kLayerAt), index.thread,
                       own.tile);
       });
       block.phase([&](const ThreadIndex& index, Own& own) {
@@ -148,14 +147,14 @@ struct PpoGradient {
   }
 
   // Of the thread's own row: the heads' outputs, and the loss's derivatives by them.
-  PRL_HOST_DEVICE PRL_DEVICE_INLINE void derive_outputs(std::int32_t stack, const ThreadIndex& index, const Own& own,
-                                                        float* shared) const {
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE void derive_outputs(std::int32_t stack, const ThreadIndex& index,
+                                                        std::int32_t position, float* shared) const {
     std::array<float, kHeadSize> d_head{};
     std::array<float, kHeadSize> d_log_std{};
     float d_value = 0.0F;
     const float* hidden = shared + kLayerAt + index.thread;
-    if (has_policy(stack) && own.row != Own::kNoRow) derive_policy(hidden, own.row, d_head, d_log_std);
-    if (has_value(stack) && own.row != Own::kNoRow) d_value = derive_value(hidden, own.row);
+    if (has_policy(stack) && position < batch.size) derive_policy(hidden, position, d_head, d_log_std);
+    if (has_value(stack) && position < batch.size) d_value = derive_value(hidden, position);
     float* outputs = shared + kOutputsAt + index.thread;
     for (std::size_t j = 0; j < kHeadSize; ++j) {
       outputs[j * kRows] = d_head[j];
@@ -172,42 +171,53 @@ struct PpoGradient {
     for (std::size_t k = 0; k < kWidth; ++k) {
       float sum = 0.0F;
       for (std::size_t j = 0; has_policy(stack) && j < kHeadSize; ++j) {
-        sum = multiply_add(outputs[j * kRows], parameters[network.policy_head.weight_offset + k * kHeadSize + j], sum);
+        sum = multiply_add(outputs[j * kRows], batch.parameters[network.policy_head.weight_offset + k * kHeadSize + j], sum);
       }
       if (has_value(stack))
-        sum = multiply_add(outputs[kHeadSize * kRows], parameters[network.value_head.weight_offset + k], sum);
+        sum = multiply_add(outputs[kHeadSize * kRows], batch.parameters[network.value_head.weight_offset + k], sum);
       delta[k * kRows] = sum * activation_slope(delta[k * kRows]);
     }
   }
 
-  PRL_HOST_DEVICE PRL_DEVICE_INLINE void derive_policy(const float* hidden, std::size_t row,
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE void derive_policy(const float* hidden, std::int32_t position,
                                                        std::array<float, kHeadSize>& d_head,
                                                        std::array<float, kHeadSize>& d_log_std) const {
+    const auto row = static_cast<std::size_t>(batch.rows[position]);
     std::array<float, kHeadSize> head;
-    apply_head(network.policy_head, parameters, hidden, head);
-    const float weight = 1.0F / static_cast<float>(minibatch.rows);
+    apply_head(network.policy_head, batch.parameters, hidden, head);
+    const float weight = 1.0F / static_cast<float>(batch.size);
     const float d_entropy = -loss.entropy_coefficient * weight;
-    const float advantage = (advantages[row] - advantage_moments[0]) * advantage_moments[1];
-    const float* log_std = parameters + network.log_std_offset;
-    const float* action = segment.actions + row * E::kActionSize;
+    const float* log_std = batch.parameters + network.log_std_offset;
+    const float* action = batch.segment.actions + row * E::kActionSize;
     const int chosen = E::kDiscrete ? static_cast<int>(action[0]) : 0;
     const float log_prob = E::kDiscrete ? categorical_log_prob(head.data(), kHeadSize, chosen)
                                         : gaussian_log_prob(head.data(), log_std, action, kHeadSize);
-    const float ratio = fast_exp(log_prob - segment.log_probs[row]);
-    const float d_log_prob = clipped_surrogate(ratio, advantage, loss.clip).d_log_prob * weight;
+    const float log_ratio = log_prob - batch.segment.log_probs[row];
+    const float ratio = fast_exp(log_ratio);
+    const Surrogate surrogate = clipped_surrogate(ratio, batch.advantages[position], *batch.clip);
+    const float d_log_prob = surrogate.d_log_prob * weight;
     if constexpr (E::kDiscrete) {
-      categorical_backward(head.data(), kHeadSize, chosen, d_log_prob, d_entropy, d_head.data());
+      term(kEntropyTerm, position) =
+          categorical_backward(head.data(), kHeadSize, chosen, d_log_prob, d_entropy, d_head.data());
     } else {
-      gaussian_backward(head.data(), log_std, action, kHeadSize, d_log_prob, d_entropy, d_head.data(),
-                        d_log_std.data());
+      term(kEntropyTerm, position) = gaussian_backward(head.data(), log_std, action, kHeadSize, d_log_prob, d_entropy,
+                                                       d_head.data(), d_log_std.data());
     }
+    term(kPolicyTerm, position) = surrogate.loss;
+    term(kDivergenceTerm, position) = ratio - 1.0F - log_ratio;
+    term(kClippedTerm, position) = surrogate.clipped ? 1.0F : 0.0F;
   }
 
-  PRL_HOST_DEVICE PRL_DEVICE_INLINE float derive_value(const float* hidden, std::size_t row) const {
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE float derive_value(const float* hidden, std::int32_t position) const {
+    const auto row = static_cast<std::size_t>(batch.rows[position]);
     std::array<float, 1> value;
-    apply_head(network.value_head, parameters, hidden, value);
-    const float weight = 1.0F / static_cast<float>(minibatch.rows);
-    return loss.value_coefficient * weight * value_error(value[0], segment.values[row], returns[row], loss).d_value;
+    apply_head(network.value_head, batch.parameters, hidden, value);
+    PpoLossSetting annealed = loss;
+    annealed.clip = *batch.clip;
+    const ValueError error = value_error(value[0], batch.segment.values[row], batch.returns[row], annealed);
+    term(kValueTerm, position) = error.loss;
+    const float weight = 1.0F / static_cast<float>(batch.size);
+    return loss.value_coefficient * weight * error.d_value;
   }
 
   // d act(z) / dz by act(z).
@@ -233,15 +243,15 @@ struct PpoGradient {
   }
 
   template <typename Block>
-  PRL_HOST_DEVICE PRL_DEVICE_INLINE void backward(Block& block, std::int32_t stack) const {
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE void backward(Block& block) const {
     PRL_DEVICE_ROLLED
     for (std::int32_t l = network.layers - 1; l >= 0; --l) {
-      const DenseLayer& layer = layer_of(stack, l);
       float* delta = shared_of(block) + kLayerAt;
       block.phase([&](const ThreadIndex& index, Own&) {
+        const DenseLayer& layer = layer_of(index, l);
         if (l == 0) return add_layer_gradient(index.thread, layer, shared_of(block), delta, partial(index));
         add_square_gradient(index.thread, layer, saved_of(block, l - 1), delta, partial(index));
-        transpose_weights(index.thread, layer, parameters, block.scratch());
+        transpose_weights(index.thread, layer, batch.parameters, block.scratch());
         if (index.thread < kRolloutWidth) (block.scratch() + kWidth * kWidth)[index.thread] = 0.0F;
       });
       if (l == 0) break;

@@ -59,4 +59,29 @@ PRL_HOST_DEVICE inline void device_vtrace(const ThreadIndex& index, const TimeMa
   }
 }
 
+// The same two, as the bodies that a place launches.
+struct GeneralisedAdvantages {
+  TimeMajorSegment segment;
+  float gamma = 0.0F;
+  float lambda = 0.0F;
+  float* advantages = nullptr;
+  float* returns = nullptr;
+
+  PRL_HOST_DEVICE void operator()(const ThreadIndex& index) const {
+    device_generalised_advantage(index, segment, gamma, lambda, advantages, returns);
+  }
+};
+
+struct VtraceReturns {
+  TimeMajorSegment segment;
+  const float* log_ratios = nullptr;
+  VtraceCoefficients coefficients;
+  float* advantages = nullptr;
+  float* targets = nullptr;
+
+  PRL_HOST_DEVICE void operator()(const ThreadIndex& index) const {
+    device_vtrace(index, segment, log_ratios, coefficients, targets, advantages);
+  }
+};
+
 }  // namespace prl

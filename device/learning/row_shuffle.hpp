@@ -13,6 +13,7 @@
 
 #include "core/numerics/host_device.hpp"
 #include "core/numerics/random.hpp"
+#include "device/platform/thread_index.hpp"
 
 namespace prl {
 
@@ -55,6 +56,19 @@ class RowShuffle {
   std::uint32_t rows_;
   std::uint32_t half_bits_ = 1;
   std::array<std::uint32_t, 6> keys_{};
+};
+
+// Body of a kernel: the rows at the positions [first, first + count).
+struct ShuffledRows {
+  RowShuffle order;
+  std::uint32_t first = 0;
+  std::uint32_t count = 0;
+  std::int32_t* rows = nullptr;
+
+  PRL_HOST_DEVICE void operator()(const ThreadIndex& index) const {
+    if (index.global() >= count) return;
+    rows[index.global()] = static_cast<std::int32_t>(order.row(first + static_cast<std::uint32_t>(index.global())));
+  }
 };
 
 }  // namespace prl

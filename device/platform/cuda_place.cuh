@@ -1,25 +1,35 @@
-// The device's form of device/platform/host_place.hpp: launches in order on the default stream, timed by its events.
+// The device's form of device/platform/host_place.hpp: launches on the default stream are timed by its events.
 #pragma once
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
+#include "core/rollouts/resident_rollouts.hpp"
 #include "device/platform/cuda_block.cuh"
 #include "device/platform/cuda_check.cuh"
 
 namespace prl {
 
-inline constexpr std::int32_t kCudaPlaceThreads = 128;
+// How many blocks a multiprocessor should hold, which bounds their registers.
+template <typename Body>
+PRL_HOST_DEVICE constexpr std::int32_t blocks_at_once() {
+  if constexpr (requires { Body::kBlocksAtOnce; }) {
+    return Body::kBlocksAtOnce;
+  } else {
+    return kResidentBlocks;
+  }
+}
 
 template <typename Body>
-__global__ void __launch_bounds__(kCudaPlaceThreads) threads_kernel(const __grid_constant__ Body body) {
+__global__ void __launch_bounds__(kBlockThreads) threads_kernel(const __grid_constant__ Body body) {
   body(this_thread());
 }
 
 template <typename Body>
-__global__ void __launch_bounds__(kCudaPlaceThreads, kResidentBlocks)
+__global__ void __launch_bounds__(threads_of_block<Body>(), blocks_at_once<Body>())
     blocks_kernel(const __grid_constant__ Body body, float* scratch) {
   extern __shared__ __align__(16) unsigned char shared[];
   CudaBlock<typename Body::Own> block(shared, scratch + blockIdx.x * scratch_floats<Body>());
@@ -28,12 +38,14 @@ __global__ void __launch_bounds__(kCudaPlaceThreads, kResidentBlocks)
 
 class CudaPlace {
  public:
+  static constexpr bool kIsDevice = true;
+
   // `count` elements, zeroed.
   template <typename T>
   class Buffer {
    public:
     explicit Buffer(std::size_t count) : elements_(count) {
-      check_cuda(cudaMemset(elements_.data(), 0, count * sizeof(T)), "clearing its memory");
+      if (count > 0) check_cuda(cudaMemset(elements_.data(), 0, count * sizeof(T)), "clearing its memory");
     }
     T* data() { return elements_.data(); }
     std::vector<T> to_host() const {
@@ -41,10 +53,16 @@ class CudaPlace {
       elements_.copy_to(copy.data());
       return copy;
     }
+    T* on_host() {
+      if (!pinned_) pinned_.emplace(elements_.size());
+      elements_.copy_to(pinned_->data());
+      return pinned_->data();
+    }
     void from_host(const T* elements) { elements_.copy_from(elements); }
 
    private:
     DeviceBuffer<T> elements_;
+    std::optional<PinnedBuffer<T>> pinned_;
   };
 
   CudaPlace() {
@@ -58,16 +76,24 @@ class CudaPlace {
   std::int32_t most_blocks() const { return most_blocks_; }
 
   template <typename Body>
-  void for_threads(std::int64_t count, const Body& body) const {
-    threads_kernel<<<covering_blocks(count, kCudaPlaceThreads), kCudaPlaceThreads>>>(body);
+  void for_threads(std::int64_t count, const Body& body, DeviceStream stream = nullptr) const {
+    threads_kernel<<<covering_blocks(count, kBlockThreads), kBlockThreads, 0, static_cast<cudaStream_t>(stream)>>>(body);
+    check_cuda(cudaGetLastError(), "launching a kernel");
   }
 
   template <typename Body>
-  void for_blocks(std::int32_t blocks, std::size_t shared_bytes, const Body& body) const {
-    ask_for_shared_memory(blocks_kernel<Body>, shared_bytes);
+  static void require_shared_memory(std::size_t bytes) {
+    ask_for_shared_memory(blocks_kernel<Body>, bytes);
+  }
+
+  template <typename Body>
+  void for_blocks(std::int32_t blocks, std::size_t shared_bytes, const Body& body, DeviceStream stream = nullptr) const {
+    require_shared_memory<Body>(shared_bytes);
     const std::size_t floats = static_cast<std::size_t>(blocks) * scratch_floats<Body>();
     if (scratch_.size() < floats) scratch_ = DeviceBuffer<float>(floats);
-    blocks_kernel<<<blocks, kCudaPlaceThreads, shared_bytes>>>(body, scratch_.data());
+    blocks_kernel<<<blocks, threads_of_block<Body>(), shared_bytes, static_cast<cudaStream_t>(stream)>>>(
+        body, scratch_.data());
+    check_cuda(cudaGetLastError(), "launching a kernel");
   }
 
   void start() const { timer_.start(); }

@@ -1,5 +1,4 @@
-// Where launches of several kernels run, as device/learning/ppo_training.hpp asks for it: on the host, thread after thread. On a
-// device it is device/platform/cuda_place.cuh.
+// Where kernels are launched: on the host, thread after thread. On a device it is device/platform/cuda_place.cuh.
 #pragma once
 
 #include <chrono>
@@ -7,6 +6,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/rollouts/resident_rollouts.hpp"
 #include "device/platform/host_block.hpp"
 #include "device/platform/thread_index.hpp"
 
@@ -14,6 +14,8 @@ namespace prl {
 
 class HostPlace {
  public:
+  static constexpr bool kIsDevice = false;
+
   // `count` elements, zeroed.
   template <typename T>
   class Buffer {
@@ -21,6 +23,8 @@ class HostPlace {
     explicit Buffer(std::size_t count) : elements_(count) {}
     T* data() { return elements_.data(); }
     std::vector<T> to_host() const { return elements_; }
+    // The elements where the host can read them, until the next call or launch.
+    T* on_host() { return data(); }
     void from_host(const T* elements) { elements_.assign(elements, elements + elements_.size()); }
 
    private:
@@ -29,19 +33,26 @@ class HostPlace {
 
   explicit HostPlace(ThreadOrder order) : order_(order) {}
 
-  static constexpr std::int32_t most_blocks() { return 3; }
+  static constexpr std::int32_t most_blocks() { return 4; }
 
   // body(ThreadIndex) for at least `count` threads.
   template <typename Body>
-  void for_threads(std::int64_t count, const Body& body) const {
-    for_each_thread(covering_blocks(count, kThreads), kThreads, body, order_);
+  void for_threads(std::int64_t count, const Body& body, DeviceStream /*stream*/ = nullptr) const {
+    for_each_thread(covering_blocks(count, kBlockThreads), kBlockThreads, body, order_);
   }
 
-  // body.run(block) for every block of 128 threads.
+  // Throws the SharedMemoryError that for_blocks() would.
   template <typename Body>
-  void for_blocks(std::int32_t blocks, std::size_t shared_bytes, const Body& body) const {
+  static void require_shared_memory(std::size_t bytes) {
+    if (bytes > kLeastSharedBytes) refuse_shared_memory(bytes);
+  }
+
+  // body.run(block) for every block.
+  template <typename Body>
+  void for_blocks(std::int32_t blocks, std::size_t shared_bytes, const Body& body,
+                  DeviceStream /*stream*/ = nullptr) const {
     for (std::int32_t b = 0; b < blocks; ++b) {
-      HostBlock<typename Body::Own> block(in_order(order_, b, blocks), kThreads, shared_bytes, order_,
+      HostBlock<typename Body::Own> block(in_order(order_, b, blocks), threads_of_block<Body>(), shared_bytes, order_,
                                           scratch_floats<Body>());
       body.run(block);
     }
@@ -52,8 +63,6 @@ class HostPlace {
   double stop() const { return std::chrono::duration<double>(std::chrono::steady_clock::now() - begin_).count(); }
 
  private:
-  static constexpr std::int32_t kThreads = 128;
-
   ThreadOrder order_;
   std::chrono::steady_clock::time_point begin_;
 };

@@ -32,6 +32,18 @@ PRL_HOST_DEVICE constexpr std::size_t scratch_floats() {
   }
 }
 
+// Threads of a block, unless a kernel's body has kThreads.
+inline constexpr std::int32_t kBlockThreads = 128;
+
+template <typename Body>
+PRL_HOST_DEVICE constexpr std::int32_t threads_of_block() {
+  if constexpr (requires { Body::kThreads; }) {
+    return Body::kThreads;
+  } else {
+    return kBlockThreads;
+  }
+}
+
 // In which order the host runs threads that a device runs at the same time.
 enum class ThreadOrder { kForwards, kBackwards };
 

@@ -1,5 +1,5 @@
 // A build without kernels: every question about a device has the same answer.
-#include "device/learning/ppo_training_run.hpp"
+#include "device/learning/ppo_gradient_run.hpp"
 #include "device/learning/table_training_run.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/rollouts/policy_rollout_run.hpp"
@@ -20,7 +20,8 @@ std::unique_ptr<PolicyRolloutRun> policy_rollouts_on_device(const PolicyRolloutS
   throw DeviceError(kNoKernels);
 }
 
-std::unique_ptr<PpoTrainingRun> ppo_training_on_device(const PpoTrainingSetting&, const NetworkLayout&, const float*) {
+std::unique_ptr<FusedPpoGradient> ppo_gradient_on_device(std::string_view, const NetworkLayout&,
+                                                         const PpoLossSetting&) {
   throw DeviceError(kNoKernels);
 }
 

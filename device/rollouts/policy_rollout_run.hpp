@@ -12,7 +12,6 @@
 #include "core/rollouts/resident_rollouts.hpp"
 #include "device/platform/thread_index.hpp"
 #include "device/rollouts/kept_environments.hpp"
-#include "device/stepping/episode_tally.hpp"
 
 namespace prl {
 
@@ -48,17 +47,14 @@ class PolicyRolloutRun : public ResidentRollouts {
   // One segment with `parameters` (flat, NetworkLayout); episodes go on where the last one left them. Returns the seconds
   // of the kernels, on the device by its own events, without copies. Throws DeviceError.
   virtual double collect(const float* parameters) = 0;
-  // The same with resident_parameters(), which need not cross.
+  // The same with the last collect()'s parameters, which need not cross again.
   virtual double collect_resident() = 0;
 
   // The last segment, on the host; valid until the next one.
   virtual const TimeMajorSegment& segment() = 0;
 
   // Where the environments stand after the last segment.
-  virtual KeptEnvironments environments() const { return {}; }
-
-  // The training episodes that ended in the last segment. To be asked once after every segment, from the first on.
-  virtual EndedEpisodes ended_episodes() = 0;
+  virtual KeptEnvironments environments() const = 0;
 
   // Computed where the segment lies (device/learning/returns.hpp), and copied. `log_ratios`: [T][N], on the host.
   virtual SegmentReturns generalised_advantage(float gamma, float lambda) = 0;

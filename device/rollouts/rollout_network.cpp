@@ -6,8 +6,8 @@
 namespace prl {
 
 RolloutNetwork rollout_network(const NetworkLayout& layout) {
-  if (!layout.spec.policy_hidden.empty() || !layout.spec.value_hidden.empty()) {
-    throw std::invalid_argument("GPU rollouts know only linear heads: give --policy-hidden none --value-hidden none");
+  if (!layout.spec.policy_hidden.empty()) {
+    throw std::invalid_argument("GPU rollouts know only a linear policy head: give --policy-hidden none");
   }
   const auto& hidden = layout.spec.hidden;
   const auto all_have = [&](int units) {
@@ -19,15 +19,17 @@ RolloutNetwork rollout_network(const NetworkLayout& layout) {
         "GPU rollouts know one to three hidden layers of 64 units, or of 256: give --hidden 64,64 or --hidden 256,256");
   }
   RolloutNetwork network;
-  for (std::size_t s = 0; s < layout.stacks.size(); ++s) {
+  const bool has_values = layout.spec.value_hidden.empty();
+  network.shared_trunk = layout.spec.shared_trunk || !has_values;
+  for (std::size_t s = 0; s < network.stack_count(); ++s) {
     std::copy(layout.stacks[s].begin(), layout.stacks[s].end(), network.stacks[s].begin());
   }
   network.width = hidden.front();
   network.layers = static_cast<std::int32_t>(hidden.size());
-  network.shared_trunk = layout.spec.shared_trunk;
   network.activation = layout.spec.activation;
   network.policy_head = layout.policy_head;
-  network.value_head = layout.value_head;
+  // Values that nobody reads come from the first layer's weights, which are enough for a head.
+  network.value_head = has_values ? layout.value_head : DenseLayer{network.width, 1, 0, 0};
   network.log_std_offset = layout.log_std_offset;
   network.parameter_count = layout.parameter_count;
   if (layout.spec.normalise_observations) {

@@ -1,5 +1,6 @@
 // The networks that the rollout kernels know: one to three hidden layers, all of 64 units or all of 256, the documents'
-// two sizes, shared by both heads or not.
+// two sizes, shared by both heads or not. If the value head has hidden layers, the rollouts' values and bootstrap values
+// mean nothing, and the learner must compute them.
 #pragma once
 
 #include <array>

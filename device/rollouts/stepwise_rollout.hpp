@@ -48,7 +48,7 @@ struct StepwiseRollout {
     });
   }
 
-  // Body of a kernel of Forward::kEnvironments threads a block, a thread an environment.
+  // A thread's part of a kernel of blocks as the rollout's.
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void step(const ThreadIndex& index, std::int32_t t, Own& own) const {
     rollout.load(index, own);
     if (!own.active) return;

@@ -12,19 +12,24 @@
 
 namespace prl {
 
+// Of one environment.
+struct EpisodeSum {
+  float running = 0.0F;           // the return of the episode under way, or NaN to leave it out
+  float finished = 0.0F;          // added up over the episodes that ended
+  std::int32_t episodes = 0;      // that ended
+  std::int32_t solved_after = 0;  // steps until the first solved one had ended; 0: there was none
+};
+
 // Body of a kernel.
 struct EpisodeSums {
   TimeMajorSegment segment;
-  float solved_return = 0.0F;            // what a solved episode exceeds
-  float* running = nullptr;              // [environments], of episodes under way, or NaN to leave one out; kept
-  float* finished = nullptr;             // [environments], added up over the episodes that ended
-  std::int32_t* episodes = nullptr;      // [environments] that ended
-  std::int32_t* solved_after = nullptr;  // [environments] steps until the first solved one had ended; 0: there was none
+  float solved_return = 0.0F;  // what a solved episode exceeds
+  EpisodeSum* sums = nullptr;  // [environments]
 
   PRL_HOST_DEVICE void operator()(const ThreadIndex& index) const {
     const std::int64_t i = index.global();
     if (i >= segment.environments) return;
-    float sum = running[i];
+    float sum = sums[i].running;
     float ended = 0.0F;
     std::int32_t count = 0, solved = 0;
     for (std::int32_t t = 0; t < segment.steps; ++t) {
@@ -38,10 +43,7 @@ struct EpisodeSums {
       if (solved == 0 && sum > solved_return) solved = t + 1;
       sum = 0.0F;
     }
-    running[i] = sum;
-    finished[i] = ended;
-    episodes[i] = count;
-    solved_after[i] = solved;
+    sums[i] = {sum, ended, count, solved};
   }
 };
 

@@ -38,6 +38,14 @@ std::string preset_of_checkpoint(const RunConfiguration& c) {
   return name;
 }
 
+// Whether the default preset is to have sizes that fill a GPU. Fewer environments, or rounds of a given length with the
+// CPU's number of them, keep the CPU's sizes.
+bool takes_sizes_of_gpu(const RunConfiguration& c) {
+  constexpr int kLeastEnvironments = 256;
+  if (!c.mode.needs_gpu || c.gpu_learner == GpuLearnerKind::kProcessor || c.algorithm() != "ppo") return false;
+  return c.settings.has("--envs") ? c.environments >= kLeastEnvironments : !c.settings.has("--steps-per-round");
+}
+
 // The named preset whose network suits the observations, or "" if the default's own does.
 std::string_view preset_for_observations(const RunConfiguration& c, std::string_view name,
                                          const EnvironmentInfo& environment) {
@@ -58,8 +66,12 @@ std::string_view preset_for_observations(const RunConfiguration& c, std::string_
 
 RulePreset fitted_default(const RunConfiguration& c, std::string_view name, const EnvironmentInfo& environment,
                           const std::vector<RulePreset>& presets) {
-  const std::string_view base = preset_for_observations(c, name, environment);
+  const std::string_view base = takes_sizes_of_gpu(c) ? "gpu" : preset_for_observations(c, name, environment);
   RulePreset preset = preset_named(base.empty() ? name : base, presets);
+  if (base == "gpu" && c.settings.has("--envs") && c.environments <= kMostEnvironments) {
+    // Each environment keeps its steps of a round.
+    preset.steps_per_round = preset.steps_per_round / preset.environments * c.environments;
+  }
   // Atari's protocol clips the rewards instead, and preset lstm normalises already.
   if (environment.clip_rewards || preset.name == "lstm") return preset;
   preset.name = name == kApexDefaultPreset ? kApexDefaultPreset : kDefaultPreset;  // `name` does not last
@@ -68,11 +80,6 @@ RulePreset fitted_default(const RunConfiguration& c, std::string_view name, cons
   preset.network.normalise_rewards = true;
   if (environment.image) {
     preset.network.normalise_observations = environment.fitted({}).vector_size() > 0;
-  }
-  // These learners cannot normalise. They take only built-in tasks, whose scales need no normalisation.
-  if (c.gpu_learner != GpuLearner::kAuto && c.gpu_learner != GpuLearner::kProcessor) {
-    preset.network.normalise_observations = false;
-    preset.network.normalise_rewards = false;
   }
   return preset;
 }

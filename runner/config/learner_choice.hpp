@@ -16,22 +16,21 @@ struct LearnerChoice {
 // Why LibTorch cannot compute on a GPU here, with the versions that matter; empty if it can. It starts the driver.
 std::string why_no_torch_gpu();
 
-// Why LibTorch cannot learn from the kernels' memory in this run; empty if it can, given a device.
+// Why the GPU's learner cannot learn from the kernels' memory in this run; empty if it can, given a device.
 std::string why_not_resident(const RunConfiguration& configuration);
 
-// Why the kernels cannot learn this run; empty if they can, given a device.
+// Why PPO's kernel cannot give that learner its gradient; empty if it can.
 std::string why_not_in_kernels(const RunConfiguration& configuration);
 
-// The learner of --collect gpu: "in-place", "kernels" or "processor". LibTorch must not have computed before the first
-// call. Throws DeviceError if the user has asked for LibTorch and it has no GPU.
+// The learner of --collect gpu: "processor", or the GPU's with the gradient of "libtorch" or of "kernels". LibTorch must
+// not have computed before the first call. Throws DeviceError if the run needs the GPU's learner and LibTorch has no GPU.
 LearnerChoice learner_of_gpu_rollouts(const RunConfiguration& configuration);
 
 // The learner of --device cuda. With "tensors" the loss and the optimiser are on the GPU too
-// (algorithms/tensor/staged_learner.hpp). With "autograd" only the network is.
+// (algorithms/tensor/gpu_learner.hpp). With "autograd" only the network is.
 LearnerChoice learner_on_device(const RunConfiguration& configuration);
 
-inline bool learns_on_tensors(const RunConfiguration& configuration) {
-  return configuration.network.device != Device::kCpu && learner_on_device(configuration).name == "tensors";
-}
+// Whether the run has the learner of algorithms/tensor/gpu_learner.hpp.
+bool has_gpu_learner(const RunConfiguration& configuration);
 
 }  // namespace prl

@@ -269,9 +269,9 @@ void add_worker_options(OptionList& options, RunConfiguration& c, const ModeDesc
           "--gpu-kernels says where the kernels of --collect gpu run, or those of --device cuda: give one of these too")
       .in_record(null_unless(mode.takes("gpu_kernels"), name_of(c.gpu_kernels)));
   options
-      .add("--gpu-learner", choice_of(c.gpu_learner, {"auto", "in-place", "processor", "kernels"}),
-           "learner of --collect gpu: LibTorch on the device without a copy (in-place), the CPU (processor), or PPO "
-           "in our own kernels; none has run on a device yet; auto chooses by the size of an update, and says why")
+      .add("--gpu-learner", choice_of(c.gpu_learner, {"auto", "libtorch", "processor", "kernels"}),
+           "learner of --collect gpu: on the GPU with gradients by LibTorch or by our PPO kernel (kernels), or on the "
+           "CPU (processor); auto takes the GPU if it can, and says why")
       .of_mode("--gpu-learner chooses the learner of --collect gpu: give both or none")
       .recorded_if(false);
   options

@@ -37,7 +37,7 @@ inline constexpr std::array kCollectModes = {CollectMode::kSerial, CollectMode::
 // What runs a GPU's kernels: the device, or the processor, which tries them where there is none.
 enum class GpuKernels { kDevice, kHost };
 // Who learns from what they collect: LibTorch where the kernels leave it, or the processor's learner from a copy.
-enum class GpuLearner { kAuto, kInPlace, kProcessor, kKernels };
+enum class GpuLearnerKind { kAuto, kLibTorch, kProcessor, kKernels };
 // Where the policy is evaluated while collecting: in the workers, or at the learner with a message each step.
 enum class InferencePlace { kWorkers, kLearner };
 // How several holders of gradients become one learner: there is but one; they sum their gradients; each steps parameters
@@ -148,7 +148,7 @@ struct RunConfiguration {
   std::string preset;
   CollectMode collect = CollectMode::kSerial;
   GpuKernels gpu_kernels = GpuKernels::kDevice;
-  GpuLearner gpu_learner = GpuLearner::kAuto;
+  GpuLearnerKind gpu_learner = GpuLearnerKind::kAuto;
   Device device = Device::kCpu;  // as it was asked for; with --gpu-kernels host the network's is emulated
   int workers = 1;
   InferencePlace inference = InferencePlace::kWorkers;

@@ -65,6 +65,8 @@ void add_device(const RunConfiguration& c, bool with_torch, Json& json) {
     const TorchGpu torch = ask_torch_for_gpu();
     json["tf32"] = torch.tf32;
     json["deterministic"] = torch.deterministic;
+    json["graph_replays"] = torch.graph_replays;
+    json["graph_fallbacks"] = torch.graph_fallbacks;
     if (torch.peak_bytes == 0) return;
     peak_bytes += torch.peak_bytes;
   }
@@ -166,7 +168,7 @@ Json gpu_record_json(const RunConfiguration& c, const TrainingResult& result) {
   const bool collects = c.mode.collects_on_gpu;
   const LearnerChoice learner = collects ? learner_of_gpu_rollouts(c) : learner_on_device(c);
   Json json = without_device();
-  if (c.gpu_kernels == GpuKernels::kDevice) add_device(c, !collects || learner.name == "in-place", json);
+  if (c.gpu_kernels == GpuKernels::kDevice) add_device(c, !collects || learner.name != "processor", json);
   if (collects) {
     json["arithmetic"] = rollout_arithmetic(c.network.hidden.front());
     json["kernel_seconds"] = result.kernel_seconds;

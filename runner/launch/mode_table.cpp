@@ -104,13 +104,19 @@ void check_learner_threads(const RunConfiguration& c) {
 
 void check_gpu_kernels(const RunConfiguration& c) {
   require(!costs_something(c), "--collect gpu cannot add a cost to steps: omit --step-cost and --reset-cost");
-  if (c.gpu_learner == GpuLearner::kInPlace) {
+  if (c.gpu_learner == GpuLearnerKind::kLibTorch) {
     const std::string reason = why_not_resident(c);
-    require(reason.empty(), "--gpu-learner in-place: " + reason + ", or give --gpu-learner processor");
+    require(reason.empty(), "--gpu-learner libtorch: " + reason + ", or give --gpu-learner processor");
   }
-  if (c.gpu_learner == GpuLearner::kKernels) {
+  if (c.gpu_learner == GpuLearnerKind::kKernels) {
     const std::string reason = why_not_in_kernels(c);
     require(reason.empty(), "--gpu-learner kernels: " + reason + ", or give --gpu-learner processor");
+  }
+  if (!c.network.value_hidden.empty()) {
+    const std::string reason =
+        c.gpu_learner == GpuLearnerKind::kProcessor ? "omit --gpu-learner processor" : why_not_resident(c);
+    require(reason.empty(), "--collect gpu leaves the values of --value-hidden to the learner on the GPU (" + reason +
+                                "), or give --value-hidden none");
   }
   as_usage_error([&] { rollout_network(NetworkLayout{c.network}); });
 }
@@ -127,7 +133,8 @@ void describe_gpu(const RunConfiguration& c, ModeDescriptor& mode) {
   take({"gpu_learner"}, mode);
   mode.check_kernels = check_gpu_kernels;
   mode.needs_gpu = c.gpu_kernels == GpuKernels::kDevice;
-  mode.exact = c.gpu_learner == GpuLearner::kProcessor || (c.gpu_learner == GpuLearner::kAuto && !mode.needs_gpu);
+  const bool stays_on_cpu = c.gpu_learner == GpuLearnerKind::kAuto && !mode.needs_gpu && c.network.value_hidden.empty();
+  mode.exact = c.gpu_learner == GpuLearnerKind::kProcessor || stays_on_cpu;
   mode.run = learn_from_gpu;
 }
 

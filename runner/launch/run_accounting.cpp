@@ -99,15 +99,11 @@ StepCounts counts_of_all(const std::vector<ThreadTimes>& threads) {
   return all;
 }
 
-std::vector<std::string> merged_parts(const RunConfiguration& c, const ThreadTimes& leader, const StepCounts& counts) {
+std::vector<std::string> merged_parts(const RunConfiguration& c, const StepCounts& counts) {
   std::vector<std::string> merged;
   if (!counts.timed_resets) merged.emplace_back("resets");
-  if (learns_on_tensors(c)) merged.emplace_back("optimiser");
-  if (!c.mode.collects_on_gpu) return merged;
-  merged.emplace_back("inference");
-  const bool learns_on_device =
-      leader.seconds[TimePart::kGradients] > 0.0 && leader.seconds[TimePart::kOptimiser] == 0.0;
-  if (learns_on_device) merged.emplace_back("optimiser");
+  if (c.mode.collects_on_gpu) merged.emplace_back("inference");
+  if (has_gpu_learner(c)) merged.emplace_back("optimiser");
   return merged;
 }
 
@@ -151,7 +147,7 @@ std::optional<Accounting> finish_accounting(const RunConfiguration& c, const Tim
   accounting.window = window;
   accounting.ideal_speedup = division.ideal_speedup;
   accounting.shares = split_losses(*threads, division, window.collect, window.seconds);
-  accounting.merged = merged_parts(c, threads->front(), counts);
+  accounting.merged = merged_parts(c, counts);
   accounting.threads = std::move(*threads);
   if (!c.mode.uses_mpi) accounting.cpu_seconds = read_cpu_seconds(timed_span());
   const bool includes_warm_up = begins_with_warm_up(c) && !actors_see_end_of_warm_up(c);

@@ -66,9 +66,10 @@ std::unique_ptr<Collector> make_remote_collector(const TrainerInputs& inputs, st
 }  // namespace
 
 CentralTrainer::CentralTrainer(const RunConfiguration& c, const NetworkLayout& layout,
-                               std::unique_ptr<Collector> collector)
+                               std::unique_ptr<Collector> collector, RoundsOnGpu on_gpu)
     : workers_(c.workers),
       collector_(std::move(collector)),
+      on_gpu_(std::move(on_gpu)),
       lag_(c.mode.lag),
       pipelined_(c.mode.learner_beside_workers),
       publish_(c.publish_weights),
@@ -85,7 +86,8 @@ CentralTrainer::CentralTrainer(const RunConfiguration& c, const NetworkLayout& l
     gradients_.emplace_back(layout.parameter_count);
     storage.gradients.push_back(gradients_.back().span());
   }
-  learner_ = make_central_learner(c, layout, learner_plan(c, {c.shards, 0, c.shards}), std::move(storage));
+  learner_ = make_central_learner(c, layout, learner_plan(c, {c.shards, 0, c.shards}), std::move(storage),
+                                  on_gpu_.kernels);
   set_learner_threads(update_threads_of(c, c.learner_threads));
   RunState state;
   add_learner_state(state);
@@ -157,12 +159,18 @@ bool CentralTrainer::run_round(const std::atomic<bool>& stop, RoundOutcome& outc
     outcome.worker_steps = steps_of_workers(collector_->segment(), workers_, outcome.worker_environments);
   }
   outcome.environment_steps = std::accumulate(outcome.worker_steps.begin(), outcome.worker_steps.end(), 0L);
-  const std::vector<double>& returns = episodes_.finish(collector_->segment());
-  outcome.training_return_sum = std::accumulate(returns.begin(), returns.end(), 0.0);
-  outcome.training_episodes = static_cast<long>(returns.size());
-  outcome.steps_to_solved = episodes_.steps_to_solved();
+  const EndedEpisodes episodes = ended_episodes();
+  outcome.training_return_sum = episodes.return_sum;
+  outcome.training_episodes = episodes.count;
+  outcome.steps_to_solved = episodes.steps_to_solved;
   boundary_.mark(collector_->segment(), episodes_);
   return true;
+}
+
+EndedEpisodes CentralTrainer::ended_episodes() {
+  if (on_gpu_.ended_episodes) return on_gpu_.ended_episodes(episodes_.running());
+  const std::vector<double>& returns = episodes_.finish(collector_->segment());
+  return {std::accumulate(returns.begin(), returns.end(), 0.0), std::ssize(returns), episodes_.steps_to_solved()};
 }
 
 // A steady round lasts from one hand-over of rollouts to the next. It holds the whole of its own collection, and the

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <exception>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -21,12 +22,18 @@
 
 namespace prl {
 
+// What takes the place of the collector's segment, if the rollouts stay on a GPU.
+struct RoundsOnGpu {
+  GpuKernelsOfLearner kernels;
+  std::function<EndedEpisodes(std::span<double> running)> ended_episodes;
+};
+
 class CentralTrainer : public Trainer, public WrittenParameters {
  public:
   // Initialises the parameters, in the collector's storage, from the run's seed, and waits until the workers have made
   // their environments.
   CentralTrainer(const RunConfiguration& configuration, const NetworkLayout& layout,
-                 std::unique_ptr<Collector> collector);
+                 std::unique_ptr<Collector> collector, RoundsOnGpu on_gpu = {});
 
   std::span<float> local_parameters() override { return learner_->parameters(); }
   const std::vector<std::size_t>* written_parameters() const override { return parameters_written_by(*learner_); }
@@ -51,12 +58,14 @@ class CentralTrainer : public Trainer, public WrittenParameters {
   // What the learner goes on with.
   void add_learner_state(RunState& state);
   void learn();
+  EndedEpisodes ended_episodes();
   RoundSeconds steady_seconds(const RoundSeconds& round, double head_start_seconds);
   // The part of the learner's parameters that actors need.
   std::span<float> policy() { return local_parameters().first(collector_->parameters().size()); }
 
   int workers_;
   std::unique_ptr<Collector> collector_;
+  RoundsOnGpu on_gpu_;
   int lag_;
   bool pipelined_;
   bool learns_alone_ = false;  // one thread learns from several workers, or beside them

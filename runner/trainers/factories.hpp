@@ -1,4 +1,4 @@
-// The factories of the five trainers, among which the table of modes chooses. Each is defined beside its trainer.
+// The factories of the four trainers, among which the table of modes chooses. Each is defined beside its trainer.
 //
 // A factory starts or joins the workers, and calls `learner_main` with the trainer on worker 0. All ranks of an MPI job
 // call the factory that takes a session. They throw WorkerDied and std::runtime_error.
@@ -34,7 +34,7 @@ void synchronise_replicas_as_rank(const TrainerInputs& inputs, MpiSession& sessi
 void learn_asynchronously(const TrainerInputs& inputs, const LearnerMain& learner_main);
 void learn_asynchronously_as_rank(const TrainerInputs& inputs, MpiSession& session, const LearnerMain& learner_main);
 
-// GpuTrainer, or CentralTrainer if the CPU learns from the GPU's rollouts.
+// CentralTrainer, whose rollouts come from a GPU's kernel.
 void learn_from_gpu(const TrainerInputs& inputs, const LearnerMain& learner_main);
 
 }  // namespace prl

@@ -10,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "algorithms/tensor/staged_learner.hpp"
 #include "runner/config/learner_choice.hpp"
 
 namespace prl {
@@ -48,8 +47,9 @@ LearnerPlan learner_plan(const RunConfiguration& c, ShardPlan shards) {
 }
 
 std::unique_ptr<Learner> make_central_learner(const RunConfiguration& c, const NetworkLayout& layout,
-                                              const LearnerPlan& plan, LearnerStorage storage) {
-  if (learns_on_tensors(c)) return make_staged_learner(c.rule, layout, plan, std::move(storage));
+                                              const LearnerPlan& plan, LearnerStorage storage,
+                                              const GpuKernelsOfLearner& kernels) {
+  if (has_gpu_learner(c)) return make_gpu_learner(c.rule, layout, plan, std::move(storage), kernels);
   return make_learner(c.rule, layout, plan, std::move(storage));
 }
 

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "algorithms/tensor/gpu_learner_factory.hpp"
 #include "core/actor.hpp"
 #include "core/policies/network_layout.hpp"
 #include "core/stepping/step_cost.hpp"
@@ -41,8 +42,9 @@ inline std::unique_ptr<Actor> make_own_actor(const TrainerInputs& inputs, int wo
 // What a learner of the run has to know: rounds of all environments, warm-up rounds included in the annealing.
 LearnerPlan learner_plan(const RunConfiguration& configuration, ShardPlan shards);
 
-// Makes the learner as make_learner() does, but puts it on tensors where --device cuda allows that.
+// Makes the learner as make_learner() does, but puts it on the GPU if the rollouts stay there or --device cuda allows it.
 std::unique_ptr<Learner> make_central_learner(const RunConfiguration& configuration, const NetworkLayout& layout,
-                                              const LearnerPlan& plan, LearnerStorage storage);
+                                              const LearnerPlan& plan, LearnerStorage storage,
+                                              const GpuKernelsOfLearner& kernels = {});
 
 }  // namespace prl

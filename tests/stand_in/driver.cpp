@@ -67,6 +67,21 @@ void log_copy(const char* direction, std::size_t bytes) {
                                      << '\n';
 }
 
+int graph_fault() { return number_in("PRL_STAND_IN_GRAPHS", 0); }
+
+Launches*& captured_launches() {
+  thread_local Launches* launches = nullptr;
+  return launches;
+}
+
+void launch(std::intptr_t stream, const std::function<void()>& work) {
+  if (captured_launches() != nullptr) {
+    if (stream == 0) throw std::runtime_error("the stand-in GPU's default stream was used during a capture");
+    captured_launches()->push_back(work);
+  }
+  work();
+}
+
 // The functions that device/platform/cuda_driver.cpp looks up.
 // NOLINTBEGIN(readability-identifier-naming)
 extern "C" {

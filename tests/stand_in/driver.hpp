@@ -5,13 +5,16 @@
 //   PRL_STAND_IN_DRIVER   the CUDA version that the driver supports [13000]
 //   PRL_STAND_IN_FAULT    the error that cuInit returns [0]; with -1 it aborts, and with -2 it exits with 0
 //   PRL_STAND_IN_LOG      a file that gets a line for each of LibTorch's copies: process, GPU, direction and bytes
+//   PRL_STAND_IN_GRAPHS   with 1 every capture fails, and with 2 a graph's later replays omit half of its work [0]
 //
 // An address on the device is the host's address with a bit set, so the host crashes if it reads through one.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <stdexcept>
+#include <vector>
 
 namespace prl::stand_in {
 
@@ -19,6 +22,15 @@ namespace prl::stand_in {
 int visible_gpus();
 int driver_version();
 void log_copy(const char* direction, std::size_t bytes);
+
+int graph_fault();
+
+// A stream is a number, and 0 is the default one. All work is done when it is launched, also during a capture.
+using Launches = std::vector<std::function<void()>>;
+// What this thread's capture has got so far; null if it captures nothing.
+Launches*& captured_launches();
+// Runs `work`. Throws std::runtime_error if a capture is under way and `stream` is the default one.
+void launch(std::intptr_t stream, const std::function<void()>& work);
 
 inline constexpr std::uintptr_t kDeviceBit = std::uintptr_t{1} << 55U;
 

@@ -5,7 +5,7 @@
 #include "benchmarks/gpu/kernels/q_learning_run.hpp"
 #include "benchmarks/gpu/kernels/random_step_run.hpp"
 #include "benchmarks/gpu/kernels/transfer_run.hpp"
-#include "device/learning/ppo_training_run.hpp"
+#include "device/learning/ppo_gradient_run.hpp"
 #include "device/learning/table_training_run.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/platform/cuda_driver.hpp"
@@ -40,6 +40,10 @@ TimeMajorSegment on_host(const TimeMajorSegment& segment) {
   return translated(segment, [](auto* address) { return host_address(address); });
 }
 
+void launch(DeviceStream stream, const std::function<void()>& kernel) {
+  stand_in::launch(reinterpret_cast<std::intptr_t>(stream), kernel);
+}
+
 // The host's rollouts, with a device's addresses wherever the interface has resident memory.
 class StandInRollouts final : public PolicyRolloutRun {
  public:
@@ -51,17 +55,23 @@ class StandInRollouts final : public PolicyRolloutRun {
   ~StandInRollouts() override { memory_of_kernels().release(segment_bytes(resident_)); }
 
   bool on_device() const override { return true; }
-  float* resident_parameters() override { return device_address(host_->resident_parameters()); }
   const TimeMajorSegment& resident_segment() const override { return resident_; }
 
-  void write_advantages(const TimeMajorSegment& segment, float gamma, float lambda, float* advantages,
-                        float* targets) override {
-    host_->write_advantages(on_host(segment), gamma, lambda, host_address(advantages), host_address(targets));
+  void write_advantages(const TimeMajorSegment& segment, float gamma, float lambda, float* advantages, float* targets,
+                        DeviceStream stream) override {
+    launch(stream, [=, this] {
+      host_->write_advantages(on_host(segment), gamma, lambda, host_address(advantages), host_address(targets), nullptr);
+    });
   }
   void write_vtrace(const TimeMajorSegment& segment, const float* log_ratios, const VtraceCoefficients& coefficients,
-                    float* advantages, float* targets) override {
-    host_->write_vtrace(on_host(segment), host_address(log_ratios), coefficients, host_address(advantages),
-                        host_address(targets));
+                    float* advantages, float* targets, DeviceStream stream) override {
+    launch(stream, [=, this] {
+      host_->write_vtrace(on_host(segment), host_address(log_ratios), coefficients, host_address(advantages),
+                          host_address(targets), nullptr);
+    });
+  }
+  void write_shuffled_rows(const EpochPart& part, std::int32_t* rows, DeviceStream stream) override {
+    launch(stream, [=, this] { host_->write_shuffled_rows(part, host_address(rows), nullptr); });
   }
 
   std::string_view arithmetic() const override { return host_->arithmetic(); }
@@ -69,7 +79,7 @@ class StandInRollouts final : public PolicyRolloutRun {
   double collect_resident() override { return host_->collect_resident(); }
   const TimeMajorSegment& segment() override { return host_->segment(); }
   KeptEnvironments environments() const override { return host_->environments(); }
-  EndedEpisodes ended_episodes() override { return host_->ended_episodes(); }
+  EndedEpisodes ended_episodes(std::span<double> running) override { return host_->ended_episodes(running); }
   SegmentReturns generalised_advantage(float gamma, float lambda) override {
     return host_->generalised_advantage(gamma, lambda);
   }
@@ -80,6 +90,29 @@ class StandInRollouts final : public PolicyRolloutRun {
  private:
   std::unique_ptr<PolicyRolloutRun> host_;
   TimeMajorSegment resident_;
+};
+
+class StandInGradient final : public FusedPpoGradient {
+ public:
+  explicit StandInGradient(std::unique_ptr<FusedPpoGradient> host) : host_(std::move(host)) {}
+
+  std::int32_t partial_sums(std::int32_t size) const override { return host_->partial_sums(size); }
+
+  void launch(const FusedMinibatch& minibatch, DeviceStream stream) override {
+    const FusedMinibatch readable{.segment = on_host(minibatch.segment),
+                                  .returns = host_address(minibatch.returns),
+                                  .size = minibatch.size,
+                                  .rows = host_address(minibatch.rows),
+                                  .advantages = host_address(minibatch.advantages),
+                                  .parameters = host_address(minibatch.parameters),
+                                  .clip = host_address(minibatch.clip),
+                                  .partial_gradients = host_address(minibatch.partial_gradients),
+                                  .terms = host_address(minibatch.terms)};
+    prl::launch(stream, [this, readable] { host_->launch(readable, nullptr); });
+  }
+
+ private:
+  std::unique_ptr<FusedPpoGradient> host_;
 };
 
 }  // namespace
@@ -114,10 +147,10 @@ std::unique_ptr<PolicyRolloutRun> policy_rollouts_on_device(const PolicyRolloutS
   return std::make_unique<StandInRollouts>(policy_rollouts_on_host(setting, layout));
 }
 
-std::unique_ptr<PpoTrainingRun> ppo_training_on_device(const PpoTrainingSetting& setting, const NetworkLayout& layout,
-                                                       const float* parameters) {
+std::unique_ptr<FusedPpoGradient> ppo_gradient_on_device(std::string_view environment, const NetworkLayout& layout,
+                                                         const PpoLossSetting& loss) {
   require_device();
-  return ppo_training_on_host(setting, layout, parameters);
+  return std::make_unique<StandInGradient>(ppo_gradient_on_host(environment, layout, loss));
 }
 
 std::unique_ptr<QLearningRun> q_learning_on_device(const FlatTable& table, const QLearningSetting& setting) {

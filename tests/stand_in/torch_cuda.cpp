@@ -1,7 +1,8 @@
 // The stand-in for libtorch_cuda.so. It gives a LibTorch for CPUs a device called cuda, whose operators are the CPU's.
 //
 // As on a GPU, an operator refuses a mixture of the host's tensors and the device's, and the host cannot read the
-// device's memory. It says nothing of streams, races, rounding or speed.
+// device's memory. A graph replays its operators with the captured arguments, and a capture refuses whatever makes the
+// host wait. It says nothing of the order between streams, of races, of rounding or of speed.
 #include <ATen/EmptyTensor.h>
 #include <ATen/detail/CUDAHooksInterface.h>
 #include <ATen/native/CPUFallback.h>
@@ -14,10 +15,13 @@
 #include <torch/library.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdlib>
 #include <cstring>
 #include <map>
 #include <mutex>
+#include <utility>
+#include <vector>
 
 #include "tests/stand_in/driver.hpp"
 
@@ -105,17 +109,34 @@ struct PinnedAllocator final : c10::Allocator {
   void copy_data(void* to, const void* from, std::size_t bytes) const override { std::memcpy(to, from, bytes); }
 } pinned_allocator;
 
+thread_local c10::StreamId current_stream = 0;
+
+void refuse_in_capture(std::string_view what) {
+  TORCH_CHECK(captured_launches() == nullptr, what, " is not permitted when the stand-in GPU's stream is capturing");
+}
+
+c10::Stream stream_of(c10::StreamId id) { return c10::Stream(c10::Stream::UNSAFE, the_gpu(), id); }
+
 struct Guard final : c10::impl::NoOpDeviceGuardImpl<c10::kCUDA> {
   c10::Device exchangeDevice(c10::Device /*device*/) const override { return the_gpu(); }
   c10::Device getDevice() const override { return the_gpu(); }
-  c10::Stream getStream(c10::Device /*device*/) const noexcept override {
-    return c10::Stream(c10::Stream::DEFAULT, the_gpu());
+  c10::Stream getStream(c10::Device /*device*/) const noexcept override { return stream_of(current_stream); }
+  c10::Stream getDefaultStream(c10::Device /*device*/) const override { return stream_of(0); }
+  c10::Stream getNewStream(c10::Device /*device*/, int /*priority*/) const override {
+    static std::atomic<c10::StreamId> last = 0;
+    return stream_of(++last);
   }
-  c10::Stream getDefaultStream(c10::Device device) const override { return getStream(device); }
-  c10::Stream exchangeStream(c10::Stream /*stream*/) const noexcept override { return getStream(the_gpu()); }
+  c10::Stream exchangeStream(c10::Stream stream) const noexcept override {
+    return stream_of(std::exchange(current_stream, stream.id()));
+  }
+  void synchronizeStream(const c10::Stream& /*stream*/) const override { refuse_in_capture("waiting for a stream"); }
+
   void record(void** /*event*/, const c10::Stream& /*stream*/, c10::DeviceIndex /*device*/,
               c10::EventFlag /*flag*/) const override {}
   void block(void* /*event*/, const c10::Stream& /*stream*/) const override {}
+  bool queryEvent(void* /*event*/) const override { return true; }
+  void synchronizeEvent(void* /*event*/) const override { refuse_in_capture("waiting for an event"); }
+  double elapsedTime(void* /*begin*/, void* /*end*/, c10::DeviceIndex /*device*/) const override { return 1e-3; }
 };
 
 struct Hooks final : at::CUDAHooksInterface {
@@ -183,11 +204,19 @@ Tensor readable(const Tensor& tensor) {
 // CUDA gives a thread its context at the first copy or launch. cuBLAS does not, and LibTorch warns if it comes first.
 thread_local bool has_context = false;
 
+// The same memory, as a graph keeps it: without the history of autograd, and with the sizes that it has now.
+Tensor kept(const Tensor& tensor) { return tensor.defined() && tensor.is_cuda() ? tensor.tensor_data() : tensor; }
+
 Tensor& copy(Tensor& to, const Tensor& from, bool /*non_blocking*/) {
   has_context = true;
   if (to.numel() == 0) return to;
+  if (!in_operator && to.is_cuda() && from.is_cuda()) {
+    launch(current_stream, [to = kept(to), from = kept(from)] { readable(to).copy_(readable(from)); });
+    return to;
+  }
   readable(to).copy_(readable(from));
   if (in_operator) return to;
+  refuse_in_capture("a copy to or from the host");
   if (to.is_cpu()) log_copy("to-host", to.nbytes());
   if (from.is_cpu())
     log_copy(pinned_blocks.holds(from.storage().data()) ? "from-pinned" : "from-pageable", to.nbytes());
@@ -197,6 +226,54 @@ Tensor& copy(Tensor& to, const Tensor& from, bool /*non_blocking*/) {
 Tensor resize_and_copy(const Tensor& from, const Tensor& to) {
   Tensor resized = to.resize_(from.sizes());
   return copy(resized, from, false);
+}
+
+template <typename Work>
+void as_operator(const Work& work) {
+  in_operator = true;
+  try {
+    work();
+  } catch (...) {
+    in_operator = false;
+    throw;
+  }
+  in_operator = false;
+}
+
+torch::jit::Stack kept_values(c10::ArrayRef<c10::IValue> values) {
+  torch::jit::Stack stack(values.begin(), values.end());
+  for (c10::IValue& value : stack) {
+    if (value.isTensor()) value = kept(value.toTensor());
+    if (!value.isTensorList()) continue;
+    std::vector<Tensor> tensors = value.toTensorVector();
+    for (Tensor& tensor : tensors) tensor = kept(tensor);
+    value = tensors;
+  }
+  return stack;
+}
+
+void replay_operator(const c10::OperatorHandle& operation, torch::jit::Stack stack, const torch::jit::Stack& results) {
+  as_operator([&] { at::native::cpu_fallback(operation, &stack, true); });
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    if (!results[i].isTensor() || !results[i].toTensor().defined()) continue;
+    const Tensor result = readable(results[i].toTensor());
+    if (results[i].toTensor().data_ptr() != stack[i].toTensor().data_ptr()) result.copy_(readable(stack[i].toTensor()));
+  }
+}
+
+void capture_operator(const c10::OperatorHandle& operation, torch::jit::Stack* stack) {
+  const c10::FunctionSchema& schema = operation.schema();
+  // These return a number, or a tensor whose size depends on the data.
+  for (const char* name : {"_local_scalar_dense", "equal", "nonzero", "masked_select", "_unique2"}) {
+    if (schema.name() == std::string("aten::") + name) refuse_in_capture(schema.name());
+  }
+  TORCH_CHECK(current_stream != 0, "the stand-in GPU's default stream was used during a capture");
+  const torch::jit::Stack arguments = torch::jit::last(*stack, schema.arguments().size()).vec();
+  as_operator([&] { at::native::cpu_fallback(operation, stack, true); });
+  captured_launches()->emplace_back([operation, arguments = kept_values(arguments),
+                                     results = kept_values(torch::jit::last(*stack, schema.returns().size()))] {
+    replay_operator(operation, arguments, results);
+  });
 }
 
 // LibTorch's own fallback would accept the host's tensors. A GPU accepts only those without dimensions.
@@ -212,14 +289,8 @@ void compute_on_cpu(const c10::OperatorHandle& operation, torch::jit::Stack* sta
   if (!has_context && operation.schema().name() == "aten::mm") {
     TORCH_WARN_ONCE("this thread has no CUDA context");
   }
-  in_operator = true;
-  try {
-    at::native::cpu_fallback(operation, stack, true);
-  } catch (...) {
-    in_operator = false;
-    throw;
-  }
-  in_operator = false;
+  if (captured_launches() != nullptr) return capture_operator(operation, stack);
+  as_operator([&] { at::native::cpu_fallback(operation, stack, true); });
 }
 
 const c10::AllocatorRegisterer<c10::kCUDA> kAllocatorRegistration(&gpu_allocator);
@@ -247,3 +318,48 @@ TORCH_LIBRARY_IMPL(_, CUDA, library) { library.fallback(torch::CppFunction::make
 
 }  // namespace
 }  // namespace prl::stand_in
+
+// What algorithms/tensor/cuda_graph.cpp and gpu_queue.cpp look up, under LibTorch's names.
+// NOLINTBEGIN(readability-identifier-naming, performance-no-int-to-ptr, performance-enum-size)
+enum cudaStreamCaptureMode : int {};
+
+extern "C" std::int32_t aoti_torch_get_current_cuda_stream(std::int32_t /*device*/, void** stream) {
+  *stream = reinterpret_cast<void*>(prl::stand_in::current_stream);
+  return 0;
+}
+
+namespace at::cuda {
+
+struct CUDAGraph {
+  explicit CUDAGraph(bool keep_graph);
+  ~CUDAGraph();
+  void capture_begin(std::pair<unsigned long long, unsigned long long> pool, cudaStreamCaptureMode mode);
+  void capture_end();
+  void replay();
+
+  prl::stand_in::Launches launches;
+  int replays = 0;
+};
+
+CUDAGraph::CUDAGraph(bool /*keep_graph*/) {}
+CUDAGraph::~CUDAGraph() = default;
+
+void CUDAGraph::capture_begin(std::pair<unsigned long long, unsigned long long> /*pool*/,
+                              cudaStreamCaptureMode /*mode*/) {
+  TORCH_CHECK(prl::stand_in::current_stream != 0, "CUDA graphs must be captured on a non-default stream");
+  prl::stand_in::captured_launches() = &launches;
+}
+
+void CUDAGraph::capture_end() {
+  prl::stand_in::captured_launches() = nullptr;
+  TORCH_CHECK(prl::stand_in::graph_fault() != 1, "the stand-in GPU cannot capture");
+}
+
+void CUDAGraph::replay() {
+  const at::AutoDispatchBelowADInplaceOrView no_autograd;
+  const bool skips = prl::stand_in::graph_fault() == 2 && ++replays > 1;
+  for (std::size_t i = 0; i < (skips ? launches.size() / 2 : launches.size()); ++i) launches[i]();
+}
+
+}  // namespace at::cuda
+// NOLINTEND(readability-identifier-naming, performance-no-int-to-ptr, performance-enum-size)
