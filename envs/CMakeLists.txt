@@ -23,10 +23,6 @@ target_link_libraries(prl_envs PUBLIC prl_core PRIVATE prl_environment_loops)
 prl_compile_together(prl_envs tabular/frozen_lake.cpp tabular/taxi.cpp)
 prl_hot_sources(prl_envs registry.cpp)
 
-if(PRL_ONLY_KERNELS)
-  return()
-endif()
-
 # Environments that are chosen at run time: MuJoCo and the bridge to Python.
 include(Mujoco)
 add_library(prl_simulators STATIC

@@ -1,4 +1,4 @@
-"""Rounds that a GPU collects beside those of the CPU, and the kernels alone, which experiments/gpu.sh times."""
+"""What the page of the study `gpu` shows of a record. Only stored plans name the functions after the first three."""
 
 from __future__ import annotations
 
@@ -12,11 +12,30 @@ from prl.report.records import Record
 from prl.report.results import StudyResults
 from prl.report.tables import Row, Table
 from prl.study.kinds import BYTES, SPEED, TIME_SHARE, measures
-from prl.study.running.gpu_result import ALL_CORES, is_stand_in
+from prl.study.machine.gpu import is_stand_in
+from prl.study.planning.table import Values
 
 from .ppo.timing import counted_seconds
 
 _SECONDS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0}
+
+
+def devices(study: StudyResults) -> list[str]:
+    runs = (run for cell in study.cells for run in study.runs(cell))
+    return sorted({run["gpu"]["device"] for run in runs if run.get("gpu", {}).get("device")})
+
+
+def learner(study: StudyResults, row: Values) -> str | None:
+    """The learners that the runs on the GPU have recorded."""
+    names = {run["gpu"]["learner"] for run in study.runs(row["cell"]) if "gpu" in run}
+    return ", ".join(sorted(names)) or None
+
+
+@measures(BYTES)
+def peak_memory_bytes(record: Record) -> float:
+    """The most GPU memory that the run held, or nan if its record does not say."""
+    peak = record.get("gpu", {}).get("peak_memory_bytes")
+    return math.nan if peak is None else float(peak)
 
 
 @measures(SPEED)
@@ -44,16 +63,9 @@ def copying_share(record: Record) -> float:
     return share_of_round(float(sum(moved)), record)
 
 
-@measures(BYTES)
-def peak_memory_bytes(record: Record) -> float:
-    """The most GPU memory that the run held, or nan if its record does not say."""
-    peak = record.get("gpu", {}).get("peak_memory_bytes")
-    return math.nan if peak is None else float(peak)
-
-
 @dataclass(frozen=True)
 class Timing:
-    """A timed row of gpu.sh's results."""
+    """A timed row of gpu_kernels.json."""
 
     size: str  # such as environments:4096
     seconds: float
@@ -84,7 +96,7 @@ def kernels_table(study: StudyResults) -> Table | None:
             rows.append(Row([kernel["label"]], not_run="gpu.sh did not time it"))
             continue
         best = max(timings, key=lambda timing: timing.rate)
-        on_cpu = _timings(document, f"{ALL_CORES}/{kernel['name']}")
+        on_cpu = _timings(document, f"cpu_all_cores/{kernel['name']}")
         speedup = best.rate / on_cpu[0].rate if on_cpu else None
         of_goal = percent(best.rate / kernel["to_reach"]) if "to_reach" in kernel else None
         rate = number(best.rate, unit=best.unit)

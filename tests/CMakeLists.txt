@@ -129,18 +129,29 @@ set(prl_gymnasium_records ${CMAKE_CURRENT_BINARY_DIR}/gymnasium_records)
 add_library(prl_records_folder INTERFACE)
 target_compile_definitions(prl_records_folder INTERFACE PRL_GYMNASIUM_RECORDS="${prl_gymnasium_records}")
 
+add_library(prl_rollout_replay STATIC support/rollout_replay.cpp)
+target_link_libraries(prl_rollout_replay PUBLIC prl_device PRIVATE prl_cold_code)
+
 # The first two instantiate the vectorised loops of headers. What the others test is optimised in its library.
 prl_add_tests(core prl_envs prl_algorithms)
 prl_add_tests(envs prl_simulators $<TARGET_NAME_IF_EXISTS:prl_mujoco_headers> prl_tabular prl_records_folder)
 prl_add_tests(algorithms prl_envs prl_algorithms prl_tabular prl_parallel prl_cold_code)
-prl_add_tests(device prl_measured_kernels prl_algorithms prl_cold_code)
+prl_add_tests(device prl_rollout_replay prl_algorithms prl_cold_code)
 target_link_libraries(device_tensor_learner_test PRIVATE prl_torch_library)
 prl_add_tests(parallel prl_parallel prl_envs prl_tabular prl_cold_code)
 prl_add_tests(runner prl_runner prl_cold_code)
 prl_add_tests(examples plain_ppo_modes prl_envs prl_algorithms prl_cold_code)
-prl_add_tests(benchmarks prl_benchmark prl_gpu_rows nlohmann_json::nlohmann_json)
+prl_add_tests(benchmarks prl_benchmark nlohmann_json::nlohmann_json)
+
+# One program in every type of build, since experiments/gpu.sh and compute-sanitizer start it by this name.
+add_executable(gpu_tests gpu/gpu_learners_test.cpp gpu/gpu_rollouts_test.cpp gpu/gpu_tables_test.cpp)
+prl_link_tests(gpu_tests gpu/gpu_learners_test.cpp prl_rollout_replay prl_runner prl_cold_code)
+add_dependencies(gpu_tests prl_torch_library)
 
 add_subdirectory(stand_in)
+add_test(NAME gpu_tests COMMAND gpu_tests)
+add_test(NAME gpu_tests_on_stand_in COMMAND stand_in_gpu_tests "[small],[learner]")
+set_tests_properties(gpu_tests gpu_tests_on_stand_in PROPERTIES TIMEOUT ${prl_hang_seconds})
 
 add_library(fake_machine MODULE support/fake_cpus.c support/fake_limits.c)
 target_link_libraries(fake_machine PRIVATE ${CMAKE_DL_LIBS})

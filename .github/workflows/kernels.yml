@@ -1,5 +1,5 @@
-# Builds the GPU kernels as a hosted notebook does: with nvcc 12, GCC 11 and none of the suite's other packages. The runner
-# has no GPU, so the CPU takes the device's place in the checks.
+# Builds the GPU kernels with the oldest compilers that prl accepts, nvcc 12 and GCC 11. The runner has no GPU, so the
+# CPU takes the device's place in the checks.
 name: kernels
 
 on:
@@ -18,8 +18,14 @@ jobs:
   nvcc-12-gcc-11:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
+    env:
+      PIP_EXTRA_INDEX_URL: ${{ vars.PIP_EXTRA_INDEX_URL || 'https://download.pytorch.org/whl/cpu' }}
     steps:
       - uses: actions/checkout@v7
+
+      - uses: actions/setup-python@v7
+        with:
+          python-version-file: .python-version
 
       - run: sudo apt-get update && sudo apt-get install -y g++-11
 
@@ -33,10 +39,10 @@ jobs:
         env:
           CXX: g++-11
           CUDAHOSTCXX: g++-11
-          CMAKE_ARGS: -DPRL_CUDA_ARCHITECTURES=75;80
-          GPU_KERNELS: host
         shell: bash -el {0}
-        run: experiments/gpu.sh
+        run: |
+          make bench-programs PROGRAMS="prl_torch_library gpu_tests" CMAKE_ARGS='-DPRL_CUDA_ARCHITECTURES=75\;80'
+          build/tests/gpu_tests
 
       - name: Keep the logs of a failure
         if: failure()

@@ -18,7 +18,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from benchmarks.compare.entrants import PEERS
-from benchmarks.compare.groups import GROUPS, measure, measure_by_pass, read_measured
+from benchmarks.compare.groups import GROUPS, measure, measure_by_pass, read_measured, why_not_run
 from benchmarks.compare.setting import Setting
 from benchmarks.compare.time_limit import share_time
 from benchmarks.ending import end_with
@@ -95,7 +95,13 @@ def measure_all(arguments: argparse.Namespace, groups: Sequence[str], peers: Seq
         with noting_failure(name, peer):
             yield from measurement
 
-    comparisons = [(name, peer) for name in groups for peer in GROUPS[name].PEERS if peer in peers]
+    wanted = [(name, peer) for name in groups for peer in GROUPS[name].PEERS if peer in peers]
+    comparisons = []
+    for name, peer in wanted:
+        if reason := why_not_run(name, peer, build):
+            print(f"compare: {name}, {peer}: not run: {reason}", flush=True)
+        else:
+            comparisons.append((name, peer))
     if arguments.time_limit is None:
         for name, peer in comparisons:
             with noting_failure(name, peer):

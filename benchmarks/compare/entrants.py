@@ -25,6 +25,7 @@ PEERS = {
     "SBX": "sbx_sac",
     "Sample Factory": "sample_factory_ppo",
     "PyTorch": "torch_cnn",
+    "PyTorch with CUDA graphs": "torch_sac",
     "bettermdptools": "better_mdp_tools",
 }
 _OWN_ENVIRONMENT = {"CleanRL": "cleanrl", "Rejax": "rejax", "Sample Factory": "sample_factory", "bettermdptools": "bettermdptools"}  # inside that of the others
@@ -56,6 +57,8 @@ def peer_entrant(setting: Setting, work: str, peer: str, variant: str, arguments
     """`arguments` as benchmarks/peers/command_line.py reads them."""
     environment = setting.peer_python.parent.parent / _OWN_ENVIRONMENT.get(peer, "")
     python = environment / "bin" / setting.peer_python.name
+    if not python.exists():
+        python = setting.peer_python  # A user's own interpreter may have all the peers.
     command = [str(python), "-m", f"benchmarks.peers.{PEERS[peer]}", *arguments.split(), "--output", OUTPUT]
     # Sample Factory's workers run ahead of its rounds, so a single round is no sample of it.
     warm = "--rounds" in command and peer != "Sample Factory"

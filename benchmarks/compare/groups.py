@@ -16,6 +16,8 @@ from typing import Any, Protocol
 from benchmarks.compare import (
     atari,
     fastest,
+    gpu,
+    gpu_cartpole,
     half_cheetah,
     ppo,
     sac_trpo,
@@ -72,7 +74,17 @@ GROUPS: dict[str, Group] = {
     "tanh": tanh,
     "module": user_module,
     "tabular": tabular,
+    "gpu": gpu,
+    "gpu-cartpole": gpu_cartpole,
 }
+
+
+def why_not_run(name: str, peer: str, build: Build) -> str:
+    """Why this machine or build cannot do prl's side of a comparison, or '' if it can."""
+    if GROUPS[name] not in (gpu, gpu_cartpole):
+        return ""
+    needs_kernels = peer == "Rejax"
+    return build.gpu_reason if needs_kernels and build.gpu_reason else build.cuda_reason
 
 
 def _file(output: Path, name: str, peer: str) -> Path:

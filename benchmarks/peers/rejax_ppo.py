@@ -7,6 +7,7 @@ import argparse
 import jax
 from rejax import PPO
 
+from benchmarks.peers import rejax_gpu
 from benchmarks.peers.command_line import Work, run_peer
 from benchmarks.peers.equal_ppo import BATCHES, EPOCHS, HIDDEN
 from benchmarks.peers.jax_cache import keep_compiled_programs
@@ -49,4 +50,4 @@ def train(arguments: argparse.Namespace) -> Document:
 
 if __name__ == "__main__":
     semantics = "the same networks and batches; clips gradients by element, and does not bootstrap after truncation"
-    run_peer("Rejax", ["rejax", "jax", "gymnax"], {"train": Work(train, semantics)})
+    run_peer("Rejax", ["rejax", "jax", "gymnax"], {"train": Work(train, semantics), **rejax_gpu.WORKS})

@@ -22,7 +22,7 @@ ROWS = {
     "collection": "unchanged|rollouts",
     "dqn_update": "tuned/flat/batch:32",
     "environment_stepping": "CartPole-v1/float/environments:16$",
-    "gpu_launches": "q_learning_swept/states:16/",
+    "gpu_launches": "sarsa_agents/states:16/",
     "images": "forward/rows/batch:1$",
     "layer_products": "ppo_64",
     "parameter_meetings": "(server|ring)/.*members:2",

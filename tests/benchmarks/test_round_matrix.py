@@ -75,7 +75,7 @@ def test_a_modules_rows_run_and_say_why_they_do_not_without_pytorch(rows, monkey
 @pytest.mark.parametrize(
     "pattern",
     [
-        "^gpu/q_learning_swept/states:16(/|$)",
+        "^gpu/sarsa_agents/states:16(/|$)",
         "^a2c/round/gpu/workers:1(/kernels:host)?$",
         "^sarsa/round/gpu_",
         "^sac/round/gpu_learner/workers:1(/kernels:host)?$",

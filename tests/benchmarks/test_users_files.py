@@ -18,7 +18,7 @@ BENCH = (
     f"benchmarks.run_all --build {PRL.parent} --filter encode/fp16/10000 --repetitions 1 --min-time 0.001 --output ."
 )
 TUNE = f"prl tune --study {RELEASE.with_name('f21396c9')}/study.toml --output ."
-GPU = "prl.study.running.gpu_parts --kernels absent --seconds 1 --commit c --results . --output gpu"
+GPU = "experiments.programs.pack_gpu_run --checks absent --timings absent --output gpu"
 MINE = '{"kind": "ablation", "schema_version": 1}'
 
 
@@ -41,7 +41,7 @@ def call(command, folder):
         ("prl reproduce --profile smoke --output .", "report.md"),
         (f"prl report {RELEASE.with_name('da23f242')}/commands.tar.xz --output .", "report.md"),
         *((TUNE, name) for name in ("trials/mine.checkpoint", "trials/0000-0.record.json", "plan.json")),
-        *((GPU, name) for name in ("gpu_kernels.json", "gpu/packed.tar.xz")),
+        *((GPU, name) for name in ("gpu/packed.tar.xz", "gpu/earlier-packed.tar.xz")),
         (f"prl plot {RELEASE}/ppo.json", "plot.png"),
         ("prl export ppo.policy", "ppo.safetensors"),
     ],
@@ -53,7 +53,7 @@ def test_a_command_refuses_to_replace_a_users_file(tmp_path, command, name):
     (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
     (tmp_path / name).write_text(MINE)
     outcome = call(command, tmp_path)
-    assert outcome.returncode == (1 if command == GPU else 2) and name in outcome.stderr
+    assert outcome.returncode == 2 and name in outcome.stderr
     assert (tmp_path / name).read_text() == MINE
 
 
@@ -81,7 +81,7 @@ def test_the_benchmarks_run_beside_a_users_summary_and_replace_that_of_a_release
 
 
 @pytest.mark.parametrize(
-    "write", [lambda path: write_output(path, b"new"), lambda path: write_archive(path, {"a": "new"}, preset=0)]
+    "write", [lambda path: write_output(path, b"new"), lambda path: write_archive(path, {"a": "new"})]
 )
 @pytest.mark.parametrize("mode", [0o600, 0o666])
 def test_a_replaced_file_keeps_its_mode(tmp_path, write, mode):

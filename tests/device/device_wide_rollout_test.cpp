@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "benchmarks/gpu/kernels/rollout_replay.hpp"
 #include "core/numerics/larger.hpp"
 #include "device/networks/wide_forward.hpp"
 #include "device/networks/wide_weights.hpp"
@@ -24,6 +23,7 @@
 #include "envs/pendulum.hpp"
 #include "tests/support/catch2.hpp"
 #include "tests/support/half_policy.hpp"
+#include "tests/support/rollout_replay.hpp"
 #include "tests/support/small_run.hpp"
 
 namespace {

@@ -12,8 +12,7 @@ PACKAGE = Path(prl.__file__).parent
 
 def imported_files(path):
     tree = ast.parse(path.read_text())
-    # The imports within its functions are for a machine that has the whole suite.
-    for node in tree.body if path.name == "gpu_parts.py" else ast.walk(tree):
+    for node in ast.walk(tree):
         if isinstance(node, ast.ImportFrom) and (node.module or "").partition(".")[0] == "prl":
             module = PACKAGE.parent.joinpath(*node.module.split("."))
             candidates = [module, *(module / alias.name for alias in node.names)]
@@ -34,7 +33,7 @@ def with_imports(pattern):
 
 @pytest.mark.parametrize(
     ("pattern", "minor"),
-    [("env_host/**/*.py", 9), ("watching/**/*.py", 10), ("trainers/*.py", 11), ("study/running/gpu_*.py", 11)],
+    [("env_host/**/*.py", 9), ("watching/**/*.py", 10), ("trainers/*.py", 11)],
 )
 def test_its_syntax_is_old_enough(pattern, minor):
     for path in with_imports(pattern):

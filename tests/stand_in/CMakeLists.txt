@@ -17,10 +17,10 @@ file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/lib)
 file(CREATE_LINK ../torch/libtorch_cuda.so ${CMAKE_CURRENT_BINARY_DIR}/lib/libprl_torch.so SYMBOLIC)
 
 add_library(stand_in_kernels OBJECT kernels.cpp)
-target_link_libraries(stand_in_kernels PUBLIC prl_measured_kernels stand_in_driver PRIVATE prl_cold_code)
+target_link_libraries(stand_in_kernels PUBLIC prl_device stand_in_driver PRIVATE prl_cold_code)
 
 # The stand-in's object comes before the libraries, so the linker takes no kernel launch from those.
-foreach(program prl gpu_kernels gpu_learning)
+foreach(program prl gpu_tests)
   get_target_property(libraries ${program} LINK_LIBRARIES)
   add_executable(stand_in_${program} $<TARGET_OBJECTS:${program}>)
   target_link_libraries(stand_in_${program} PRIVATE stand_in_kernels ${libraries})

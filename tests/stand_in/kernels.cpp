@@ -1,10 +1,6 @@
-// The stand-in for the .cu files of device/ and benchmarks/gpu/kernels/. It reports the stand-in driver's first GPU and
-// runs the kernels' host forms.
+// The stand-in for the .cu files of device/. It reports the stand-in driver's first GPU and runs the kernels' host forms.
 #include <utility>
 
-#include "benchmarks/gpu/kernels/q_learning_run.hpp"
-#include "benchmarks/gpu/kernels/random_step_run.hpp"
-#include "benchmarks/gpu/kernels/transfer_run.hpp"
 #include "device/learning/ppo_training_run.hpp"
 #include "device/learning/table_training_run.hpp"
 #include "device/platform/cuda_device.hpp"
@@ -100,11 +96,6 @@ CudaDeviceAnswer find_cuda_device() {
           ""};
 }
 
-std::unique_ptr<RandomStepRun> random_steps_on_device(std::string_view environment, std::uint64_t seed, int count) {
-  require_device();
-  return random_steps_on_host(environment, seed, count);
-}
-
 std::unique_ptr<PolicyRolloutRun> policy_rollouts_on_device(const PolicyRolloutSetting& setting,
                                                             const NetworkLayout& layout) {
   const NetworkSpec& spec = layout.spec;
@@ -120,21 +111,11 @@ std::unique_ptr<PpoTrainingRun> ppo_training_on_device(const PpoTrainingSetting&
   return ppo_training_on_host(setting, layout, parameters);
 }
 
-std::unique_ptr<QLearningRun> q_learning_on_device(const FlatTable& table, const QLearningSetting& setting) {
-  require_device();
-  return q_learning_on_host(table, setting);
-}
-
 std::unique_ptr<TableTrainingRun> table_training_on_device(const TransitionTable& table,
                                                            const TableTrainingSetting& setting,
                                                            std::span<const TabularTransition> pool) {
   require_device();
   return table_training_on_host(table, setting, pool);
-}
-
-std::unique_ptr<TransferRun> transfers_on_device(std::size_t bytes, HostMemory memory) {
-  require_device();
-  return transfers_on_host(bytes, memory);
 }
 
 }  // namespace prl

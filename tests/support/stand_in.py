@@ -13,7 +13,6 @@ from typing import Any
 import pytest
 from program import PRL, train
 
-# This folder also has gpu_kernels and gpu_learning.
 FOLDER = PRL.parent / "tests" / "stand_in"
 STAND_IN = FOLDER / "prl"
 TORCH_CUDA = FOLDER / "torch" / "libtorch_cuda.so"

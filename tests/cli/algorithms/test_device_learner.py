@@ -1,14 +1,10 @@
 """LibTorch's learners on the stand-in for a GPU, against the CPU's learners."""
 
-import json
-import subprocess
-from itertools import islice
-
 import numpy as np
 import pytest
 from program import ENVIRONMENTS, ROOT, ROUND_STEPS, counted, expect_usage_error, read_json, run, train
 from record_schema import faults_of
-from stand_in import FOLDER, STAND_IN, logged_copies, train_on_stand_in
+from stand_in import STAND_IN, logged_copies, train_on_stand_in
 
 # An update moves most weights by about the learning rate, which is ten times the tolerance.
 RUN = "--rounds 3 --learning-rate 0.001"
@@ -188,17 +184,6 @@ def test_a_small_task_is_learned_on_the_device(tmp_path, options, least_return):
     outcome = run(words, tmp_path, program=STAND_IN)
     assert outcome.status == 0, outcome.errors
     assert read_json(tmp_path / "run.json")["final_evaluation"]["mean"] > least_return
-
-
-def test_the_first_run_on_a_gpu_checks_the_learners():
-    wanted = {f"check/{algorithm}_learner_64x64" for algorithm in ("reinforce", "sac", "trpo", "ippo", "mappo")}
-    with subprocess.Popen([FOLDER / "gpu_learning"], stderr=subprocess.PIPE, text=True) as child:
-        # The later rows have a GPU's sizes, which would take the CPU hours.
-        rows = (json.loads(line) for line in child.stderr if "_learner_" in line)
-        checks = list(islice(rows, len(wanted)))
-        child.kill()
-    assert {row["name"] for row in checks} == wanted
-    assert all(not row["error_occurred"] and row["difference"] > 0 for row in checks)
 
 
 def test_every_copy_of_the_autograd_learner_is_counted(tmp_path):

@@ -34,7 +34,7 @@ class RecordSet:
     missing: dict[str, str]  # by cell that is not in `runs`: why
     optimum: dict[str, Any] | None
     studies: dict[str, Study]  # by name, in the order of their pages
-    gpu_kernels: dict[str, Any] | None = None  # what experiments/gpu.sh has left
+    gpu_kernels: dict[str, Any] | None = None  # what experiments/gpu.sh of an earlier release has left
     folder: Path = Path()  # that holds the files, while the results are open
     stale: dict[str, str] = field(default_factory=dict)  # by cell whose records are an earlier plan's: the reason
     withheld: dict[str, list[str]] = field(default_factory=dict)  # by record that is left out: the busy programs

@@ -40,6 +40,8 @@ _EARLIER_DESIGNS = {
     "algorithm_seeds": {("serial", "Acrobot-v1"), ("other_seeds", "InvertedPendulum-v5")},
 }
 _CELLS_OF_EARLIER_DESIGNS = {"many_workers.actor_critic-vtrace"}
+# Today's study `gpu` has other configurations, and no table of gpu_kernels.json.
+_EARLIER_SOURCES = {"gpu": Path(__file__).with_name("earlier_gpu_study.toml")}
 _MOVED_CELLS = {
     "whole_training.tuning-preset": "learning_at_scale.tuning-preset",
     "whole_training.tuning-best": "learning_at_scale.tuning-best",
@@ -132,7 +134,9 @@ def _add_studies(plan: Plan, folder: Path) -> None:
         if name in studies:
             continue
         cells = cells_of[name]
-        if not _is_retired(name, cells):
+        if name in _EARLIER_SOURCES:
+            studies[name] = {"source": _EARLIER_SOURCES[name].read_text(encoding="utf-8"), "built_in": True}
+        elif not _is_retired(name, cells):
             studies[name] = {"source": built_in_studies()[name].source, "built_in": True}
         elif any(cell["name"] in measured for cell in cells):
             title = _RETIRED_TITLES.get(name, f"An earlier design of the study {name}")

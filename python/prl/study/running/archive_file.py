@@ -1,4 +1,4 @@
-"""Writes and reads .tar.xz archives. It needs no other package, since experiments/gpu.sh uses it too."""
+"""Writes and reads .tar.xz archives."""
 
 from __future__ import annotations
 
@@ -70,9 +70,9 @@ def read_archive(path: Path, take: Callable[[str, IO[bytes]], None]) -> None:
         raise ValueError(f"{path} is damaged or no tar archive") from error
 
 
-def write_archive(path: Path, files: dict[str, str], preset: int = 9 | lzma.PRESET_EXTREME) -> None:
+def write_archive(path: Path, files: dict[str, str]) -> None:
     packed = io.BytesIO()
-    with lzma.open(packed, "wb", preset=preset) as stream, tarfile.open(fileobj=stream, mode="w") as archive:
+    with lzma.open(packed, "wb", preset=9 | lzma.PRESET_EXTREME) as stream, tarfile.open(fileobj=stream, mode="w") as archive:
         for name, text in sorted(files.items()):
             content = text.encode()
             member = tarfile.TarInfo(name)

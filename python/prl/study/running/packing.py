@@ -13,7 +13,7 @@ from prl.redaction import redacted
 from prl.report.records.migrate import Plan, read_plan
 from prl.row_tables import as_table
 from prl.study.costs import calibration
-from prl.study.running import gpu_result
+from prl.study.machine import gpu
 from prl.study.running.archive_file import write_archive
 from prl.study.running.earlier_plan import calibration_records
 from prl.thread_traits import traits_of
@@ -42,14 +42,14 @@ def _short(value: Any) -> str:
 
 
 def file_text(name: str, document: dict[str, Any]) -> str:
-    """A record in few bytes. The report reads the document of experiments/gpu.sh as plain JSON."""
-    return (json.dumps(document) if name == gpu_result.FILE_NAME else _compact(document)) + "\n"
+    """A record in few bytes. The report reads gpu_kernels.json as plain JSON."""
+    return (json.dumps(document) if name == gpu.FILE_NAME else _compact(document)) + "\n"
 
 
 def names_in(plan: Plan, folder: Path) -> list[str]:
     """The files that the report reads, or that say where its step costs are from."""
     names = [run["record"] for run in plan["runs"]]
-    names += [plan["optimum"], *sorted(calibration_records(plan)), calibration.FILE_NAME, gpu_result.FILE_NAME]
+    names += [plan["optimum"], *sorted(calibration_records(plan)), calibration.FILE_NAME, gpu.FILE_NAME]
     names += [path.name for path in folder.glob("calibration.*.*.json")]
     return [name for name in dict.fromkeys(names) if name and (folder / name).is_file()]
 
@@ -90,14 +90,14 @@ def _shared_record(record: dict[str, Any]) -> dict[str, Any]:
     return shared
 
 
-def pack(records: Path, archive: Path, study: str = "") -> None:
-    """Writes the plan and its records, or only a study's, into `archive`. Raises RecordError for a damaged plan."""
+def shared_files(records: Path, study: str = "") -> dict[str, str]:
+    """The texts of the plan and its records, or only of a study's, by name. Raises RecordError for a damaged plan."""
     plan = read_plan(records)
     names = names_in(plan, records)
     if study:
         plan = plan_of_study(plan, study)
         of_study = {run["record"] for run in plan["runs"]}
-        names = [name for name in names if name in of_study or name == gpu_result.FILE_NAME]
+        names = [name for name in names if name in of_study]
     plan["failures"] = dict.fromkeys(plan["failures"], _FAILED)
     for entry in plan["studies"].values():
         if "file" in entry:
@@ -106,4 +106,8 @@ def pack(records: Path, archive: Path, study: str = "") -> None:
     for name in names:
         document = load_json(records / name)
         documents[name] = _shared_record(document) if document.get("kind") == "train" else document
-    write_archive(archive, {name: file_text(name, redacted(document)) for name, document in documents.items()})
+    return {name: file_text(name, redacted(document)) for name, document in documents.items()}
+
+
+def pack(records: Path, archive: Path) -> None:
+    write_archive(archive, shared_files(records))

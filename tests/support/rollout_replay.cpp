@@ -1,4 +1,4 @@
-#include "benchmarks/gpu/kernels/rollout_replay.hpp"
+#include "tests/support/rollout_replay.hpp"
 
 #include <algorithm>
 #include <array>
