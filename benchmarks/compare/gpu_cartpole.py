@@ -21,7 +21,9 @@ from prl.records import held_from
 
 _ENVIRONMENT = TO_TARGET.environment
 _TARGET = GOALS[_ENVIRONMENT].mean_return
-TITLE = f"On a GPU: PPO from its launch until {_ENVIRONMENT} holds a return of {_TARGET:.0f}, with start-up and compiling"
+TITLE = (
+    f"On a GPU: PPO from its launch until {_ENVIRONMENT} holds a return of {_TARGET:.0f}, with start-up and compiling"
+)
 PEERS = ("Rejax",)
 
 

@@ -8,9 +8,9 @@
 #include <exception>
 #include <string>
 
+#include "algorithms/networks/initialisation.hpp"
 #include "benchmarks/micro/support/harness.hpp"
 #include "benchmarks/micro/support/preset_network.hpp"
-#include "algorithms/networks/initialisation.hpp"
 #include "device/learning/table_training_run.hpp"
 #include "device/platform/cuda_device.hpp"
 #include "device/rollouts/policy_rollout_run.hpp"

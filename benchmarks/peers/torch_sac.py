@@ -87,7 +87,7 @@ class Sac:
 
     def update(self) -> None:
         rows = (torch.rand(SAC_BATCH, device=self._replay.device) * self._stored_on_device).long()
-        observations, actions, rewards, discounts, next_observations = self._replay[rows].split(FIELDS, dim=1)
+        observations, actions, rewards, discounts, next_observations = torch.split(self._replay[rows], FIELDS, 1)
         with torch.no_grad():
             temperature = self.log_temperature.exp()
             next_actions, next_log_probs = self._act(next_observations)
@@ -118,7 +118,7 @@ def _captured(update: Callable[[], None]) -> Callable[[], None]:
 
 def _made_up_transitions() -> Tensor:
     transitions = torch.rand(SAC_STEPS_PER_ROUND, sum(FIELDS)) * 2 - 1
-    transitions.split(FIELDS, dim=1)[3].fill_(0.99)  # type: ignore[no-untyped-call]
+    transitions[:, sum(FIELDS[:3])] = 0.99  # the discount
     return transitions
 
 

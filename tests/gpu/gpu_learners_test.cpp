@@ -65,11 +65,12 @@ std::string gpu_rollouts_with(const std::string& learner) {
 }  // namespace
 
 TEST_CASE("With --device cuda, every algorithm learns what it learns on the CPU", "[learner]") {
-  const std::string algorithm = GENERATE(
-      "ppo --env Pendulum-v1 --epochs 2 --minibatch 128", "a2c --env CartPole-v1", "vtrace --env CartPole-v1",
-      "trpo --env Pendulum-v1 --epochs 2 --sde false", "sac --env Pendulum-v1 --learning-starts 0 --updates-per-step 0.0625",
-      "dqn --env CartPole-v1 --learning-starts 0 --train-every 16", "ippo --env simple_spread_v4 --epochs 2",
-      "mappo --env simple_spread_v4 --epochs 2");
+  const std::string algorithm =
+      GENERATE("ppo --env Pendulum-v1 --epochs 2 --minibatch 128", "a2c --env CartPole-v1", "vtrace --env CartPole-v1",
+               "trpo --env Pendulum-v1 --epochs 2 --sde false",
+               "sac --env Pendulum-v1 --learning-starts 0 --updates-per-step 0.0625",
+               "dqn --env CartPole-v1 --learning-starts 0 --train-every 16", "ippo --env simple_spread_v4 --epochs 2",
+               "mappo --env simple_spread_v4 --epochs 2");
   const std::string device = torch_has_device() ? "--device cuda" : "--device cuda --gpu-kernels host";
   compare(kPlain + ("--envs 4 --steps-per-round 128 --rounds 4 --algorithm " + algorithm), device, "");
 }

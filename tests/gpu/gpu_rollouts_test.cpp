@@ -124,6 +124,6 @@ TEST_CASE("Rollouts agree with the CPU's when their blocks outnumber a GPU's mul
 
 TEST_CASE("Rollouts that no GPU's memory holds are refused") {
   const EnvironmentInfo info = info_of("Pendulum-v1");
-  const PolicyRolloutSetting setting{info.name, kSeed, 1 << 30, 512};  // 18 TB
+  const PolicyRolloutSetting setting{info.name, kSeed, 1'000'000'000, 512};  // 17 TB
   CHECK_THROWS_AS(prl::policy_rollouts_on_device(setting, network_of(info, 64)), prl::DeviceError);
 }

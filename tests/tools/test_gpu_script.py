@@ -2,7 +2,6 @@
 
 import json
 import os
-import shlex
 import signal
 import subprocess
 import sys
@@ -10,7 +9,7 @@ import tarfile
 
 import pytest
 from fake_tools import fake_nvidia_smi, script, with_path
-from program import ROOT
+from program import PRL, ROOT
 
 from prl.report.records import load_records
 
@@ -19,27 +18,6 @@ PYTHON = f"""case $2 in
   benchmarks.run_all) echo '{json.dumps(TIMINGS)}' >"${{4#--output=}}/gpu_launches.json" ;;
   *) exec {sys.executable} "$@" ;;
 esac"""
-# The runner of the study, with the records of tests/support/synthetic.py.
-RUNNER = f"""
-import sys
-sys.path.insert(0, "{ROOT}/tests/support")
-import fake_prl, synthetic
-listing = synthetic.listing() | {{"cells": [], "gpu": {{"reason": "", "learner_reason": "{ROOT}/lib is missing"}}}}
-synthetic.listing = lambda: listing
-make_record = synthetic.make_record
-
-def with_gpu(words):
-    if "--learner-threads" in words:
-        place = words.index("--learner-threads")
-        del words[place : place + 2]
-    record = make_record(words)
-    if "gpu" in words:
-        record["gpu"] = {{"device": "Scripted GPU", "learner": "processor"}}
-    return record
-
-synthetic.make_record = with_gpu
-sys.exit(fake_prl.main())
-"""
 
 
 @pytest.fixture
@@ -64,9 +42,9 @@ def packed_texts(archive):
 
 
 def test_all_three_parts_are_packed_without_names_or_paths(checkout):
-    runner = script(checkout / "runner", f'exec {sys.executable} -c {shlex.quote(RUNNER)} "$@"')
-    script(checkout / "build/prl", f'exec {sys.executable} -m prl "$@" --prl {runner}')
-    done = run_script(checkout, GPU_PROFILE="smoke")
+    stored = ROOT / "tests/stored/bf64acce/gpu.tar.xz"
+    script(checkout / "build/prl", f"mkdir -p results/gpu/records; tar -C results/gpu/records -xf {stored}")
+    done = run_script(checkout)
     assert done.returncode == 0, done.stdout + done.stderr
 
     archive = checkout / "results/gpu/packed.tar.xz"
@@ -75,7 +53,15 @@ def test_all_three_parts_are_packed_without_names_or_paths(checkout):
     assert json.loads(texts["gpu_launches.json"])["benchmarks"] == TIMINGS["benchmarks"]
     for private in (str(checkout), str(ROOT), *TIMINGS["context"].values()):
         assert not any(private in text for text in texts.values())
-    assert {"gpu.ppo_4096-cartpole-cpu", "gpu.ppo_4096-cartpole-processor"} <= load_records(archive).runs.keys()
+    assert load_records(archive).runs.keys() == load_records(stored).runs.keys() != set()
+
+
+def test_the_program_plans_the_study_in_the_chosen_profile(checkout):
+    script(checkout / "build/prl", f'exec {PRL} "$@"')
+    done = run_script(checkout, checkout / "out", GPU_PROFILE="smoke", CUDA_VISIBLE_DEVICES="")
+    assert done.returncode == 0, done.stdout + done.stderr
+    records = load_records(checkout / "out/gpu/packed.tar.xz")
+    assert (list(records.studies), records.profile["name"]) == (["gpu"], "smoke")
 
 
 @pytest.mark.parametrize("ending", ["exit 1", "exec sleep 600"])

@@ -72,7 +72,10 @@ def read_archive(path: Path, take: Callable[[str, IO[bytes]], None]) -> None:
 
 def write_archive(path: Path, files: dict[str, str]) -> None:
     packed = io.BytesIO()
-    with lzma.open(packed, "wb", preset=9 | lzma.PRESET_EXTREME) as stream, tarfile.open(fileobj=stream, mode="w") as archive:
+    with (
+        lzma.open(packed, "wb", preset=9 | lzma.PRESET_EXTREME) as stream,
+        tarfile.open(fileobj=stream, mode="w") as archive,
+    ):
         for name, text in sorted(files.items()):
             content = text.encode()
             member = tarfile.TarInfo(name)
