@@ -88,7 +88,7 @@ TEST_CASE("LibTorch learns from GPU rollouts what the CPU learns from its own", 
   compare(kPlain + ("--env " + environment + " --algorithm " + algorithm + sizes), gpu_rollouts_with("in-place"), "");
 }
 
-TEST_CASE("PPO's kernels learn what the CPU learns", "[small]") {
+TEST_CASE("PPO's kernels learn what the CPU learns", "[small][learner]") {
   const std::string environment = GENERATE("CartPole-v1", "Pendulum-v1");
   const std::string sizes = " --envs 130 --steps-per-round 390 --minibatch 390 --epochs 2 --rounds 2";
   compare(kPlain + ("--preset tuned --env " + environment + sizes), gpu_rollouts_with("kernels"), "");
