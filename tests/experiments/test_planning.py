@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 import synthetic
+from small_task import FAKE_RUNNER, task_of
 
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine.build import Build
@@ -67,3 +68,9 @@ def test_ray_rows_that_cannot_fit_the_memory_are_not_run():
     machine = {**synthetic.MACHINE, "usable_cores": 16, "physical_cores": 16, "memory_bytes": 4e9}
     reasons = study_named("ppo").reasons(Build(Path("prl"), synthetic.BUILD, machine, ()))
     assert "memory" in reasons["as_is.torch-ray-16"] and "memory" not in reasons.get("as_is.torch-ray-8", "")
+
+
+@pytest.mark.parametrize(("only", "has_control"), [("gpu", False), ("gpu.sac", False), ("gpu,rules", True)])
+def test_the_control_runs_if_a_named_study_needs_it(only, has_control):
+    task = task_of("--only", only, "--prl", FAKE_RUNNER)
+    assert task.chosen_groups(study_named("workers")) == ({"control"} if has_control else set())

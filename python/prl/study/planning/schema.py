@@ -365,6 +365,7 @@ class StudyFile(_Keys):
     default_options     With false, prl adds no evaluations and no warm-up to the options.
     on_request_in       These profiles run the study, or its `on_request_groups`, only when --only names it.
     uses                Groups of built-in studies, such as "stopwatch.sac", that are also run for this page.
+    needs_control       With false, --only does not add the suite's control, a serial run timed against itself.
     pendulum_optimum    The best possible return on Pendulum-v1 is computed for the page.
     derived             This module:function yields estimates that no comparison can express, such as a slope.
     parameters          The tables and functions share these values.
@@ -388,6 +389,7 @@ class StudyFile(_Keys):
     on_request_in: Profiles = ()
     on_request_groups: Texts = ()
     uses: Texts = ()
+    needs_control: bool = True
     pendulum_optimum: bool = False
     # What is reported
     standard: bool | None = None

@@ -57,6 +57,7 @@ class Study:
     on_request_groups: tuple[str, ...]  # the groups for which that holds
     uses: tuple[str, ...]  # the groups of built-in studies whose runs its page shows, as STUDY.GROUP
     default_options: bool  # whether prl adds evaluations and warm-up rounds where its cells set none
+    needs_control: bool  # whether --only runs the suite's control along with it
     pendulum_optimum: bool  # whether its page needs the best possible return of Pendulum-v1
 
     standard: bool  # whether it has the standard comparisons
@@ -280,6 +281,7 @@ def _study_of(name: str, source: str, data: Table) -> Study:
         on_request_groups=tuple(file.on_request_groups or file.groups),
         uses=tuple(file.uses),
         default_options=file.default_options,
+        needs_control=file.needs_control,
         pendulum_optimum=file.pendulum_optimum,
         standard=standard,
         comparisons=comparisons,

@@ -92,6 +92,8 @@ class Task:
             return groups - set(study.on_request_groups) if is_on_request else groups
         used = [group for other in self.studies if other.name in self.only for group in other.uses]
         asked = {group for group in groups if {study.name, f"{study.name}.{group}"} & {*self.only, *used}}
+        if not any(other.needs_control for other in self.studies if self.names(other)):
+            return asked
         return asked | {cell.group for cell in study.cells if cell.control}
 
     def chosen(self, stage: Stage) -> bool:
