@@ -120,6 +120,8 @@ void migrate_policy(Json& header) {
 }
 
 void migrate_checkpoint(std::string_view format, Json& header) {
+  const Json::json_pointer learner("/options/gpu_learner");
+  if (header.contains(learner) && header.at(learner) == "in-place") header[learner] = "libtorch";
   if (std::ranges::count(kOlderCheckpointFormats, format) == 0) return;
   migrate_options(header);
   migrate_soft_target(header);
@@ -147,7 +149,7 @@ std::string migrated_schedule(const std::string& schedule) {
 
 std::string migrated_study(std::string text) {
   for (const auto& [older, present] : kOlderSchedules) text = std::regex_replace(text, std::regex(older), present);
-  return text;
+  return std::regex_replace(text, std::regex(R"((gpu.learner\W+)in-place)"), "$1libtorch");
 }
 
 }  // namespace prl

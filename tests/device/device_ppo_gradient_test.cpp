@@ -1,19 +1,15 @@
-// PPO's gradient and step on the device, run on the host, against the processor's network, loss and optimiser.
+// PPO's gradient on the device, run on the host, against the processor's network and loss.
 #include "device/learning/ppo_gradient.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
 
 #include "algorithms/networks/flat_network.hpp"
-#include "algorithms/optimisers/adam.hpp"
-#include "algorithms/optimisers/gradient_step.hpp"
 #include "algorithms/ppo/ppo_loss.hpp"
-#include "device/learning/adam_step.hpp"
-#include "device/learning/advantage_moments.hpp"
+#include "device/learning/row_shuffle.hpp"
 #include "device/platform/host_place.hpp"
 #include "device/rollouts/policy_rollout_run.hpp"
 #include "envs/acrobot.hpp"
@@ -60,25 +56,26 @@ struct MadeUp {
 const prl::PpoLossSetting kLoss{0.02F, 0.7F, 0.03F, true};
 
 template <typename E>
-std::vector<float> gradient_of_kernels(MadeUp<E>& made, std::int32_t blocks, ThreadOrder order) {
-  const prl::RowShuffle shuffle(3, 1, kRows);
-  const prl::HostPlace place(order);
-  std::array<float, 2> moments{0.4F, 1.25F};
+std::vector<float> gradient_of_kernels(MadeUp<E>& made, std::int32_t slices, ThreadOrder order) {
+  std::vector<std::int32_t> rows(kMinibatch);
+  made.run->write_shuffled_rows({3, 1, kBegin, kMinibatch}, rows.data(), nullptr);
+  std::vector<float> advantages;
+  for (const std::int32_t row : rows) advantages.push_back((made.advantages[prl::area(row, 1)] - 0.4F) * 1.25F);
   const std::size_t count = made.layout.parameter_count;
-  std::vector<float> partial(count * static_cast<std::size_t>(blocks), NAN);
-  std::vector<float> gradient(count, NAN);
-  prl::PpoGradient<E> kernel{prl::rollout_network(made.layout),
-                             kLoss,
-                             made.parameters.data(),
-                             made.run->segment(),
-                             made.advantages.data(),
-                             made.returns.data(),
-                             moments.data(),
-                             {shuffle, kBegin, kMinibatch},
-                             blocks,
-                             partial.data()};
-  place.for_blocks(blocks, kernel.shared_bytes(), kernel);
-  place.for_threads(static_cast<std::int64_t>(count), prl::PartialSum{partial.data(), blocks, count, gradient.data()});
+  std::vector<float> partial(count * static_cast<std::size_t>(slices), NAN);
+  std::vector<float> terms(prl::kPpoTerms * kMinibatch, NAN);
+  // The clip range is the one in memory.
+  prl::PpoLossSetting loss = kLoss;
+  loss.clip = 0.5F;
+  const prl::PpoGradient<E> kernel{prl::rollout_network(made.layout),
+                                   loss,
+                                   {made.run->segment(), made.returns.data(), kMinibatch, rows.data(), advantages.data(),
+                                    made.parameters.data(), &kLoss.clip, partial.data(), terms.data()},
+                                   slices};
+  const auto blocks = slices * static_cast<std::int32_t>(kernel.network.stack_count());
+  prl::HostPlace(order).for_blocks(blocks, kernel.kSharedBytes, kernel);
+  std::vector<float> gradient(count);
+  for (std::size_t at = 0; at < partial.size(); ++at) gradient[at % count] += partial[at];
   return gradient;
 }
 
@@ -122,10 +119,10 @@ void compare(const NetworkSpec& spec) {
   const std::vector<float> one = gradient_of_kernels(made, 1, ThreadOrder::kForwards);
   CHECK(prl::test::relative_distance(one, expected) < 1e-5);
   CHECK((one == gradient_of_kernels(made, 1, ThreadOrder::kBackwards)));
-  for (const std::int32_t blocks : {2, 3}) {
-    const std::vector<float> several = gradient_of_kernels(made, blocks, ThreadOrder::kForwards);
+  for (const std::int32_t slices : {2, 3}) {
+    const std::vector<float> several = gradient_of_kernels(made, slices, ThreadOrder::kForwards);
     CHECK(prl::test::relative_distance(several, expected) < 1e-5);
-    CHECK((several == gradient_of_kernels(made, blocks, ThreadOrder::kBackwards)));
+    CHECK((several == gradient_of_kernels(made, slices, ThreadOrder::kBackwards)));
   }
 }
 
@@ -169,52 +166,5 @@ TEST_CASE("Rows of a minibatch are spread over the whole round") {
     }
     const double error = std::sqrt((kCount * kCount - 1.0) / 12.0 / kEpochs);
     CHECK(std::abs(sum / kEpochs - (kCount - 1.0) / 2.0) < 5.0 * error);
-  }
-}
-
-TEST_CASE("Advantages' moments are those of the minibatch, without bias") {
-  constexpr std::uint32_t kCount = 333;
-  const prl::MinibatchCuts cuts{kCount, 2};
-  CHECK(cuts.rows_of(0) == 167);
-  CHECK(cuts.rows_of(1) == 166);
-  const prl::RowShuffle order(9, 4, kCount);
-  prl::Rng rng(5, prl::RandomPurpose::kInitialisation, 0, 0);
-  std::vector<float> advantages(kCount);
-  for (float& a : advantages) a = 40.0F + 3.0F * rng.normal();
-  std::vector<float> moments(4);
-  prl::HostPlace(ThreadOrder::kBackwards)
-      .for_blocks(2, prl::AdvantageMoments::shared_bytes(),
-                  prl::AdvantageMoments{order, cuts, advantages.data(), true, moments.data()});
-  for (std::uint32_t m = 0; m < 2; ++m) {
-    double sum = 0.0, squares = 0.0;
-    for (std::uint32_t n = 0; n < cuts.rows_of(m); ++n) sum += advantages[order.row(cuts.begin(m) + n)];
-    const double mean = sum / cuts.rows_of(m);
-    for (std::uint32_t n = 0; n < cuts.rows_of(m); ++n) {
-      const double apart = advantages[order.row(cuts.begin(m) + n)] - mean;
-      squares += apart * apart;
-    }
-    CHECK(moments[2 * m] == Approx(mean).epsilon(1e-6));
-    CHECK(moments[2 * m + 1] == Approx(1.0 / std::sqrt(squares / (cuts.rows_of(m) - 1.0))).epsilon(1e-5));
-  }
-}
-
-TEST_CASE("Steps are Adam's, clipped by the global norm") {
-  constexpr std::size_t kCount = 1000;
-  prl::Adam adam(kCount, {});
-  std::vector<float> expected(kCount, 0.5F), gradient(kCount);
-  std::vector<float> parameters = expected, first(kCount), second(kCount);
-  prl::Rng rng(5, prl::RandomPurpose::kInitialisation, 0, 0);
-  for (std::uint64_t update = 1; update <= 4; ++update) {
-    for (float& g : gradient) g = 0.1F * rng.normal();
-    double squares = 0.0;
-    for (const float g : gradient) squares += static_cast<double>(g) * static_cast<double>(g);
-    const float limit = update == 2 ? 0.0F : 0.5F;
-    adam.step({0, kCount}, expected, gradient, prl::clipping_scale(squares, limit), 0.01F);
-    adam.finish_update();
-    prl::HostPlace(ThreadOrder::kForwards)
-        .for_blocks(prl::covering_blocks(kCount, prl::kStepThreads), prl::AdamStep::shared_bytes(),
-                    prl::AdamStep{kCount, gradient.data(), limit, prl::adam_factors(0.01F, 0.9F, 0.999F, 1e-5F, update),
-                                  parameters.data(), first.data(), second.data()});
-    CHECK(prl::test::relative_distance(parameters, expected) < 1e-6);
   }
 }

@@ -85,7 +85,7 @@ TEST_CASE("LibTorch learns from GPU rollouts what the CPU learns from its own", 
   const std::string environment = GENERATE("CartPole-v1", "Pendulum-v1");
   const std::string algorithm = GENERATE("ppo --epochs 2 --minibatch 2100", "a2c", "vtrace");
   const std::string sizes = " --envs 300 --steps-per-round 2100 --rounds 4";
-  compare(kPlain + ("--env " + environment + " --algorithm " + algorithm + sizes), gpu_rollouts_with("in-place"), "");
+  compare(kPlain + ("--env " + environment + " --algorithm " + algorithm + sizes), gpu_rollouts_with("libtorch"), "");
 }
 
 TEST_CASE("PPO's kernels learn what the CPU learns", "[small][learner]") {
@@ -95,7 +95,7 @@ TEST_CASE("PPO's kernels learn what the CPU learns", "[small][learner]") {
 }
 
 TEST_CASE("Shuffled minibatches of uneven sizes teach the GPU what they teach the CPU in its place", "[learner]") {
-  const std::string learner = GENERATE("in-place", "kernels");
+  const std::string learner = GENERATE("libtorch", "kernels");
   const std::string sizes = "--preset tuned --env Pendulum-v1 --envs 300 --steps-per-round 2100 --minibatch 550";
   compare(kPlain + sizes + " --epochs 2 --rounds 4", gpu_rollouts_with(learner),
           gpu_rollouts_with(learner) + " --gpu-kernels host");

@@ -4,6 +4,7 @@
 // device's memory. A graph replays its operators with the captured arguments, and a capture refuses whatever makes the
 // host wait. It says nothing of the order between streams, of races, of rounding or of speed.
 #include <ATen/EmptyTensor.h>
+#include <ATen/core/LegacyTypeDispatch.h>
 #include <ATen/detail/CUDAHooksInterface.h>
 #include <ATen/native/CPUFallback.h>
 #include <ATen/ops/_reshape_alias_native.h>

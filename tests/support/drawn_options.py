@@ -45,7 +45,7 @@ TINY = {
     "--pool": "300",
 }
 # These start MPI or load LibTorch, which takes as long as dozens of other runs. So do Python environments.
-COSTLY_VALUES = {"mpi", "autograd", "cuda", "in-place", "gpu"}
+COSTLY_VALUES = {"mpi", "autograd", "cuda", "libtorch", "gpu"}
 SHARE_OF_COSTLY_VALUES = 0.12
 SHARE_OF_PYTHON = 0.02
 SHARE_OF_TABLES = 0.12

@@ -2,7 +2,7 @@
 
 import numpy as np
 import pytest
-from program import ENVIRONMENTS, ROOT, ROUND_STEPS, counted, expect_usage_error, read_json, run, train
+from program import ENVIRONMENTS, ROOT, ROUND_STEPS, counted, expect_usage_error, read_json, run, small, train
 from record_schema import faults_of
 from stand_in import STAND_IN, logged_copies, train_on_stand_in
 
@@ -14,6 +14,8 @@ NORMALISED = "--normalise-observations true --normalise-rewards true"
 ANNEALED = "--anneal-learning-rate true --anneal-clip true"
 # Pendulum's episodes are truncated after 200 steps.
 TRUNCATED = "--env Pendulum-v1 --envs 2 --steps-per-round 500"
+# The GPU shuffles its own rollouts in another order than the CPU, which one minibatch does not show.
+WHOLE_ROUND = f"--minibatch {ROUND_STEPS} --epochs 2"
 PROCESSES = "--collect processes --workers 2"
 SAC = "--algorithm sac --env Pendulum-v1"
 SOFT_DQN = f"--algorithm dqn {NORMALISED} --tau 0.02 --target-interval 2 --anneal-learning-rate true"
@@ -37,6 +39,7 @@ def assert_same_learning(folder, record, expected):
     for own, other in zip(record["diagnostics"], expected["diagnostics"], strict=True):
         assert own == pytest.approx(other, rel=0.01, abs=1e-4)
     assert faults_of(record, "train") == []
+    assert record["gpu"]["graph_fallbacks"] == 0
 
 
 @pytest.mark.parametrize(
@@ -52,6 +55,10 @@ def assert_same_learning(folder, record, expected):
             "tensors",
         ),
         (f"{NOISE} --minibatch 10", "tensors"),
+        # An epoch has two sizes of minibatches, and more of one size than a graph takes.
+        ("--env CartPole-v1 --hidden 8 --envs 2 --steps-per-round 146 --minibatch 4 --epochs 1", "tensors"),
+        # The replay is overwritten within a round.
+        (f"{SAC} --replay-capacity 100 --hidden 17,9", "tensors"),
         (f"{NOISE} --algorithm vtrace {PROCESSES} --inference learner", "tensors"),
         (f"--algorithm dqn {PROCESSES}", "tensors"),
         (f"{NOISE} --algorithm dqn --batch 4 --replay-capacity 100", "tensors"),
@@ -77,30 +84,76 @@ def assert_same_learning(folder, record, expected):
         ("--algorithm dqn --collect threads --schedule async --publish-weights false", "tensors"),
         (f"{SOFT_DQN} --shards 2 --learner-threads 2", "autograd"),
     ],
-    ids=range(29),
+    ids=range(31),
 )
 def test_device_cuda_learns_what_the_cpu_learns(tmp_path, options, learner):
     expected = train(tmp_path, options, RUN, "--save-policy cpu")
     record = train_on_stand_in(tmp_path, options, RUN, "--device cuda --save-policy gpu")
     assert record["gpu"]["learner"] == learner
+    assert (record["gpu"]["graph_replays"] > 0) == (learner == "tensors")
     assert_same_learning(tmp_path, record, expected)
 
 
 @pytest.mark.parametrize(
-    "options",
+    ("options", "learner"),
     [
-        f"--env CartPole-v1 --preset d4 {ANNEALED}",
-        "--algorithm a2c --preset tuned",
-        f"--algorithm vtrace --preset tuned {TRUNCATED}",
+        (f"--env CartPole-v1 {WHOLE_ROUND} {NORMALISED} {ANNEALED} --clip 0.02", "kernels"),
+        (f"--env Pendulum-v1 {WHOLE_ROUND} --preset d4 --lag 1", "kernels"),
+        (f"--env CartPole-v1 {WHOLE_ROUND} --preset d4 {ANNEALED} --clip 0.02", "libtorch"),
+        (f"{TRUNCATED} --preset d4-faithful --minibatch 500 --epochs 2", "libtorch"),
+        ("--algorithm a2c --preset tuned --trunk separate --value-hidden 8", "libtorch"),
+        (f"--algorithm vtrace --preset tuned {TRUNCATED} {NORMALISED}", "libtorch"),
     ],
+    ids=range(6),
 )
-def test_libtorch_learns_on_the_kernels_memory_what_the_cpu_learns(tmp_path, options):
+def test_the_gpu_learns_on_the_kernels_memory_what_the_cpu_learns(tmp_path, options, learner):
     expected = train(tmp_path, options, RUN, "--hidden 64,64 --save-policy cpu")
-    record = train_on_stand_in(
-        tmp_path, options, RUN, "--hidden 64,64 --collect gpu --gpu-learner in-place --save-policy gpu"
-    )
-    assert counted(record, "trajectories") == (0, 0) and counted(record, "weights")[1] == 3
+    on_gpu = f"--hidden 64,64 --collect gpu --gpu-learner {learner} --save-policy gpu"
+    record = train_on_stand_in(tmp_path, options, RUN, on_gpu)
+    assert record["gpu"]["learner"] == learner and record["gpu"]["graph_replays"] > 0
+    assert counted(record, "trajectories") == (0, 0)
     assert_same_learning(tmp_path, record, expected)
+
+
+@pytest.mark.parametrize("options", ["--collect gpu --hidden 64,64 --epochs 1", f"{SAC} --device cuda"])
+@pytest.mark.parametrize("fault", ["1", "2"], ids=["the capture fails", "a replay differs"])
+def test_a_faulty_graph_is_reported_and_changes_no_result(tmp_path, options, fault):
+    sound = train_on_stand_in(tmp_path, options, RUN)
+    words = ["train", *small(options.split()), *options.split(), *RUN.split(), "--record", "run.json"]
+    outcome = run(words, tmp_path, program=STAND_IN, environment={"PRL_STAND_IN_GRAPHS": fault})
+    assert outcome.status == 0 and "CUDA graph" in outcome.errors
+    record = read_json(tmp_path / "run.json")
+    assert sound["gpu"]["graph_replays"] > 0 and sound["gpu"]["graph_fallbacks"] == 0
+    assert record["gpu"]["graph_replays"] == 0 and record["gpu"]["graph_fallbacks"] > 0
+    assert record["parameters_digest"] == sound["parameters_digest"]
+    assert record["diagnostics"] == sound["diagnostics"]
+
+
+@pytest.mark.parametrize(
+    "options",
+    [f"{WHOLE_ROUND} {ANNEALED}", f"--algorithm vtrace {NORMALISED}", f"{WHOLE_ROUND} --preset d4-faithful"],
+    ids=range(3),
+)
+def test_a_checkpoint_of_gpu_rollouts_goes_on_in_either_place(tmp_path, options):
+    def resume(*more):
+        outcome = run(["train", "--resume", "saved", "--record", "resumed.json", *more], tmp_path, program=STAND_IN)
+        assert outcome.status == 0, outcome.errors
+        return read_json(tmp_path / "resumed.json")
+
+    def returns(record):
+        return [point["training_return"] for point in record["curve"]]
+
+    options = f"--env CartPole-v1 --hidden 64,64 {options} {RUN}"
+    whole = train_on_stand_in(tmp_path, options, "--collect gpu --save-policy cpu")
+    train_on_stand_in(tmp_path, options, "--collect gpu --checkpoint saved --checkpoint-every 1 --stop-after 2")
+    resumed = resume()
+    assert resumed["parameters_digest"] == whole["parameters_digest"] and returns(resumed) == returns(whole)
+    assert returns(resume("--collect", "serial", "--save-policy", "gpu")) == returns(whole)
+    assert parameters(tmp_path / "gpu") == pytest.approx(parameters(tmp_path / "cpu"), abs=TOLERANCE, rel=TOLERANCE)
+    train(tmp_path, options, "--checkpoint saved --stop-after 1")
+    resumed = resume("--collect", "gpu", "--save-policy", "gpu")
+    assert resumed["gpu"]["learner"] != "processor" and returns(resumed) == returns(whole)
+    assert parameters(tmp_path / "gpu") == pytest.approx(parameters(tmp_path / "cpu"), abs=TOLERANCE, rel=TOLERANCE)
 
 
 def test_a_round_crosses_once_and_the_record_says_what_it_cost(tmp_path):
@@ -109,16 +162,17 @@ def test_a_round_crosses_once_and_the_record_says_what_it_cost(tmp_path):
     copies = logged_copies(tmp_path / "log")
     # Four observations, an action and four more numbers, and a byte for the episode's end.
     round_bytes = ROUND_STEPS * (4 * (4 + 1 + 4) + 1)
-    assert [copy.size for copy in copies if copy.direction == "from-pinned"] == [round_bytes] * 5
+    # An epoch needs the order of its rows, and room for its learning rates.
+    epoch_bytes = 4 * (ROUND_STEPS + 128)
+    assert [copy.size for copy in copies if copy.direction == "from-pinned"] == [round_bytes, *[epoch_bytes] * 3] * 5
     assert counted(record, "trajectories") == (4 * round_bytes, 4)
-    # The statistics of the observations and the return stay on the host.
-    weight_bytes = 4 * (record["counts"]["parameters"] - 11)
+    weight_bytes = 4 * record["counts"]["parameters"]
     assert sum(copy.direction == "to-host" and copy.size == weight_bytes for copy in copies) == 5
     assert counted(record, "weights") == (4 * weight_bytes, 4)
-    assert counted(record, "control") == (4 * 3 * 4 * ROUND_STEPS, 4)
+    assert counted(record, "control") == (4 * 3 * epoch_bytes, 4 * 3)
     assert counted(record, "gradients") == (0, 0)
-    # The first weights and Adam's two moments go to the device once, and the order of the rows in every round.
-    assert sum(copy.direction == "from-pageable" for copy in copies) == 3 + 5
+    # The first weights and Adam's two moments go to the device once.
+    assert sum(copy.direction == "from-pageable" for copy in copies) == 3
     assert record["communication"]["trajectories"]["transfer_seconds"] > 0
     (thread,) = record["accounting"]["threads"]
     assert thread["transfer"] > 0 and "optimiser" in record["accounting"]["merged"]
@@ -132,18 +186,19 @@ def test_a_round_crosses_once_and_the_record_says_what_it_cost(tmp_path):
     assert gpu["peak_memory_bytes"] > round_bytes + 4 * weight_bytes
 
 
-def test_sac_sends_only_its_batches_between_updates(tmp_path):
-    record = train_on_stand_in(tmp_path, SAC, "--device cuda --rounds 4 --warmup-rounds 1", PRL_STAND_IN_LOG="log")
+def test_sac_sends_each_transition_once_and_then_only_its_draws(tmp_path):
+    options = "--device cuda --rounds 4 --warmup-rounds 1 --normalise-observations false --normalise-rewards false"
+    record = train_on_stand_in(tmp_path, SAC, options, PRL_STAND_IN_LOG="log")
     copies = logged_copies(tmp_path / "log")
-    # A row has two observations of three values, an action, two samples of noise, a reward and a discount.
-    batch_bytes = 32 * 4 * (2 * 3 + 3 + 2)
-    parameter_bytes = 4 * record["counts"]["parameters"]
-    updates = [int(0.1 * rounds * ROUND_STEPS) for rounds in (1, 5)]
-    assert [copy.size for copy in copies if copy.direction == "from-pinned"] == [batch_bytes] * updates[1]
-    assert counted(record, "trajectories") == ((updates[1] - updates[0]) * batch_bytes, updates[1] - updates[0])
+    # A transition has two observations of three values, an action, a reward and a discount.
+    assert counted(record, "trajectories") == (4 * ROUND_STEPS * 4 * (2 * 3 + 3), 4)
+    # An update has four words, and a slot and two samples of noise for each of 32 rows.
+    updates = int(0.1 * 5 * ROUND_STEPS) - int(0.1 * ROUND_STEPS)
+    assert counted(record, "control") == (updates * 4 * (4 + 3 * 32), updates)
     # The parameters, the targets and Adam's two moments go to the device once. The parameters come back every round.
-    assert [copy.size for copy in copies if copy.direction == "from-pageable"] == [parameter_bytes] * 4
-    assert [copy.size for copy in copies if copy.direction == "to-host" and copy.size > 12] == [parameter_bytes] * 5
+    parameter_bytes = 4 * record["counts"]["parameters"]
+    assert sum(copy.direction == "from-pageable" for copy in copies) == 4
+    assert sum(copy.direction == "to-host" and copy.size == parameter_bytes for copy in copies) == 5
     assert counted(record, "weights") == (4 * parameter_bytes, 4)
     assert counted(record, "gradients") == (0, 0)
 
@@ -160,8 +215,8 @@ def test_sac_sends_only_its_batches_between_updates(tmp_path):
 )
 def test_every_copy_of_weights_samples_and_gradients_is_counted(tmp_path, options):
     record = train_on_stand_in(tmp_path, options, "--device cuda --rounds 1", PRL_STAND_IN_LOG="log")
-    # SAC's diagnostics are three floats, which no learner counts.
-    sizes = [copy.size for copy in logged_copies(tmp_path / "log") if not ("sac" in options and copy.size == 12)]
+    # A shard's diagnostics are four floats for each of its 16 rows, which no learner counts.
+    sizes = [copy.size for copy in logged_copies(tmp_path / "log") if not ("sac" in options and copy.size == 256)]
     counts = [counted(record, purpose) for purpose in record["communication"]]
     assert tuple(map(sum, zip(*counts, strict=True))) == (sum(sizes), len(sizes))
     assert all(counted(record, purpose)[0] > 0 for purpose in ("weights", "trajectories", "gradients"))

@@ -28,9 +28,12 @@ def trained(folder: Path, learner: str, options: str) -> tuple[dict[str, Any], N
 @pytest.mark.parametrize("rule", ["ppo", "a2c", "vtrace"])
 def test_one_round_ends_where_the_processors_learner_ends(tmp_path: Path, environment: str, rule: str) -> None:
     options = f"--algorithm {rule} --env {environment} --steps {ROUND_STEPS}"
-    own, parameters = trained(tmp_path, "in-place", options)
+    if rule == "ppo":
+        # The GPU shuffles in another order than the CPU.
+        options += f" --minibatch {ROUND_STEPS}"
+    own, parameters = trained(tmp_path, "libtorch", options)
     other, expected = trained(tmp_path, "processor", options)
-    assert (own["gpu"]["learner"], other["gpu"]["learner"]) == ("in-place", "processor")
+    assert (own["gpu"]["learner"], other["gpu"]["learner"]) == ("libtorch", "processor")
     for record in (own, other):
         for point in record["curve"]:
             del point["seconds"]
@@ -42,7 +45,7 @@ def test_one_round_ends_where_the_processors_learner_ends(tmp_path: Path, enviro
 
 def test_the_record_has_the_documented_fields(tmp_path: Path) -> None:
     steps = 4 * ROUND_STEPS
-    record, _ = trained(tmp_path, "in-place", f"--env CartPole-v1 --steps {steps} --solved-return 20 --evaluate-every 2")
+    record, _ = trained(tmp_path, "libtorch", f"--env CartPole-v1 --steps {steps} --solved-return 20 --evaluate-every 2")
     assert faults_of(record, "train") == []
     assert record["counts"]["environment_steps"] == steps
     # Where the processor runs the kernels, nothing crosses.

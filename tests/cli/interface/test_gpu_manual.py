@@ -63,7 +63,7 @@ def test_it_trains(tmp_path, words):
 @pytest.mark.parametrize("words", COMMANDS, ids=shlex.join)
 def test_without_the_libtorch_library_it_trains_or_asks_for_that(tmp_path, words):
     outcome = run_command(words, tmp_path, without_libtorch(tmp_path / "build"))
-    if "in-place" in words or ("--device" in words and "--network" not in words):
+    if "libtorch" in words or ("--device" in words and "--network" not in words):
         assert outcome.status == 1 and len(outcome.own_errors) == 1 and "make build" in outcome.errors
     else:
         assert outcome.status == 0, outcome.errors

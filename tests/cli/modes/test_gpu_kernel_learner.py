@@ -1,4 +1,4 @@
-"""PPO wholly in the GPU kernels, which the host runs here."""
+"""PPO with its gradients from the GPU's kernel, which the host runs here."""
 
 import pytest
 from program import expect_usage_error, missing_gpu, run, train
@@ -25,7 +25,7 @@ def test_it_learns_and_the_policy_is_saved(tmp_path, kernels):
     [
         ("--algorithm a2c --preset tuned", "ppo"),
         ("--hidden 256,256", "64"),
-        ("--anneal-clip true", "--anneal-clip"),
+        ("--value-hidden 64", "--value-hidden"),
         ("--schedule pipelined", "--schedule"),
     ],
 )

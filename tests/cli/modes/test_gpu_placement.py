@@ -29,7 +29,7 @@ def test_each_rank_takes_its_own_gpu_or_is_warned(tmp_path, device, variables, g
 @pytest.mark.parametrize(
     "mode",
     [
-        "--collect gpu --hidden 64,64 --gpu-learner in-place",
+        "--collect gpu --hidden 64,64 --gpu-learner libtorch",
         "--collect threads --workers 2 --shards 2 --learner-threads 2",
     ],
 )

@@ -9,8 +9,7 @@ from record_schema import faults_of
 from stand_in import FOLDER, STAND_IN, TORCH_CUDA, torch_folder, train_on_stand_in, without_libtorch
 
 ON_GPU = "--collect gpu --env CartPole-v1 --hidden 64,64 --rounds 1"
-# The learners on a GPU cannot normalise.
-LARGE = "--envs 64 --steps-per-round 1024 --normalise-observations false --normalise-rewards false"
+LARGE = "--envs 64 --steps-per-round 1024"
 OLD_DRIVER = {"PRL_STAND_IN_DRIVER": "12040"}
 
 
@@ -37,13 +36,13 @@ def test_the_product_ignores_the_variables_of_the_stand_in(tmp_path):
 @pytest.mark.parametrize(
     ("options", "learner"),
     [
-        (f"{LARGE} --minibatch 1023 --epochs 1", "processor"),
-        (f"{LARGE} --minibatch 1024 --epochs 1", "kernels"),
-        (f"{LARGE} --algorithm a2c", "in-place"),
-        (f"{LARGE} --algorithm a2c --checkpoint saved", "processor"),
+        (f"{LARGE} --epochs 1", "kernels"),
+        (f"{LARGE} --algorithm a2c --checkpoint saved", "libtorch"),
+        (f"{LARGE} --algorithm a2c --schedule pipelined", "processor"),
+        (f"{LARGE} --algorithm trpo --epochs 1", "processor"),
     ],
 )
-def test_auto_chooses_by_the_size_of_an_update_and_says_why(tmp_path, options, learner):
+def test_auto_takes_the_gpu_where_it_can_and_says_why(tmp_path, options, learner):
     words = f"train {ON_GPU} {options} --record run.json --progress plain".split()
     outcome = run(words, tmp_path, program=STAND_IN)
     assert outcome.status == 0, outcome.errors
@@ -53,13 +52,25 @@ def test_auto_chooses_by_the_size_of_an_update_and_says_why(tmp_path, options, l
     assert gpu["learner_reason"] and gpu["learner_reason"] in outcome.errors and learner in outcome.errors
 
 
+@pytest.mark.parametrize(
+    ("options", "environments", "steps"),
+    [("", 2048, 32), ("--envs 256", 256, 32), ("--envs 8", 8, 256), ("--gpu-learner processor", 8, 256)],
+)
+def test_the_default_sizes_suit_the_place_that_learns(tmp_path, options, environments, steps):
+    words = f"train --collect gpu --hidden 64 --epochs 1 --rounds 1 --final-episodes 0 --record run.json {options}"
+    outcome = run(words.split(), tmp_path, program=STAND_IN)
+    assert outcome.status == 0, outcome.errors
+    configuration = json.loads((tmp_path / "run.json").read_text())["configuration"]
+    assert (configuration["environments"], configuration["steps_per_round"]) == (environments, environments * steps)
+
+
 def test_without_the_libtorch_library_the_cpu_learns(tmp_path):
     program = without_libtorch(tmp_path / "build")
     gpu = listed(tmp_path, program)["gpu"]
     assert gpu["reason"] == "" and "make build" in gpu["learner_reason"] and "make build" in gpu["cuda"]["reason"]
     gpu = train(tmp_path, ON_GPU, LARGE, "--algorithm a2c", program=program)["gpu"]
     assert gpu["learner"] == "processor" and "make build" in gpu["learner_reason"]
-    for options in (f"{ON_GPU} --gpu-learner in-place", "--device cuda --collect processes --workers 2"):
+    for options in (f"{ON_GPU} --gpu-learner libtorch", "--device cuda --collect processes --workers 2"):
         outcome = run(["train", *options.split()], tmp_path, program=program)
         assert outcome.status == 1 and len(outcome.own_errors) == 1 and "make build" in outcome.errors
 
@@ -68,7 +79,7 @@ def test_a_driver_that_is_too_old_for_libtorch_is_named_with_both_versions(tmp_p
     gpu = train_on_stand_in(tmp_path, ON_GPU, LARGE, "--algorithm a2c", **OLD_DRIVER)["gpu"]
     assert gpu["learner"] == "processor"
     reasons = [gpu["learner_reason"]]
-    for options in (f"{ON_GPU} --gpu-learner in-place", "--device cuda"):
+    for options in (f"{ON_GPU} --gpu-learner libtorch", "--device cuda"):
         outcome = run(["train", *options.split()], tmp_path, program=STAND_IN, environment=OLD_DRIVER)
         assert outcome.status == 1
         reasons += outcome.own_errors

@@ -59,7 +59,7 @@ def phase_warnings(record):
         "--env gym:MountainCar-v0",
         "--collect processes --workers 2 --agreement all-reduce",
         "--collect processes --workers 2 --agreement server",
-        f"{GPU} in-place",
+        f"{GPU} libtorch",
         f"{GPU} kernels",
     ],
 )
