@@ -30,13 +30,6 @@ def _shared_checks(file: Path) -> str:
     return text.replace(f"{SUITE}/", "").replace(f"{Path.home()}/", "~/")
 
 
-def _shared_timings(file: Path) -> str:
-    document = load_json(file)
-    for key in ("host_name", "executable"):
-        document["context"].pop(key, None)
-    return json.dumps(redacted(document))
-
-
 def pack(output: Path, checks: Path, timings: Path) -> Path:
     """Returns the archive, and keeps the previous one beside it. Raises ValueError if either is a user's file."""
     archive = output / packing.FILE_NAME
@@ -46,7 +39,7 @@ def pack(output: Path, checks: Path, timings: Path) -> Path:
             raise ValueError(f"{path} is not prl's and would be replaced: move it, or give another folder")
     files = {_CHECKS: _shared_checks(checks)}
     if timings.is_file():
-        files[_TIMINGS] = _shared_timings(timings)
+        files[_TIMINGS] = json.dumps(redacted(load_json(timings)))
     if (output / "records" / "plan.json").is_file():
         files |= packing.shared_files(output / "records", "gpu")
     output.mkdir(parents=True, exist_ok=True)
