@@ -49,14 +49,15 @@ struct PpoGradient {
   static constexpr std::size_t kSharedBytes = (kOutputsAt + (2 * kHeadSize + 1) * kRows) * sizeof(float);
   static_assert(kSharedBytes <= kResidentBlockBytes);
 
-  // In its scratch memory: a layer's weights transposed, and biases of 0; then the activations of all layers but the last,
-  // which the backward pass needs again.
-  static constexpr std::size_t kSavedAt = (kWidth + 1) * kWidth;
+  // In its scratch memory: the weights of all layers but the first transposed, each with biases of 0; then the activations
+  // of all layers but the last, which the backward pass needs again.
+  static constexpr std::size_t kTransposedFloats = (kWidth + 1) * kWidth;
+  static constexpr std::size_t kSavedAt = (kRolloutMostLayers - 1) * kTransposedFloats;
   static constexpr std::size_t kScratchFloats = kSavedAt + (kRolloutMostLayers - 1) * kWidth * kRows;
 
   template <typename Block>
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void run(Block& block) const {
-    block.phase([&](const ThreadIndex& index, Own&) { begin(index); });
+    block.phase([&](const ThreadIndex& index, Own&) { begin(index, block.scratch()); });
     const auto tiles = static_cast<std::int32_t>((static_cast<std::size_t>(batch.size) + kRows - 1) / kRows);
     PRL_DEVICE_ROLLED
     for (std::int32_t first = 0; first < tiles; first += slices) {
@@ -106,11 +107,21 @@ struct PpoGradient {
     return in_stack || in_head ? 1 : 0;
   }
 
-  PRL_HOST_DEVICE PRL_DEVICE_INLINE void begin(const ThreadIndex& index) const {
+  PRL_HOST_DEVICE PRL_DEVICE_INLINE void begin(const ThreadIndex& index, float* scratch) const {
     PRL_DEVICE_ROLLED
     for (std::size_t p = static_cast<std::size_t>(index.thread); p < network.parameter_count; p += kRows) {
       if (stack_of_parameter(p) == stack_of(index)) partial(index)[p] = 0.0F;
     }
+    PRL_DEVICE_ROLLED
+    for (std::int32_t l = 1; l < network.layers; ++l) {
+      float* const transposed = transposed_of(scratch, l);
+      transpose_weights(index.thread, layer_of(index, l), batch.parameters, transposed);
+      if (index.thread < kRolloutWidth) (transposed + kWidth * kWidth)[index.thread] = 0.0F;
+    }
+  }
+
+  PRL_HOST_DEVICE static float* transposed_of(float* scratch, std::int32_t l) {
+    return scratch + static_cast<std::size_t>(l - 1) * kTransposedFloats;
   }
 
   template <typename Block>
@@ -143,7 +154,12 @@ struct PpoGradient {
   }
 
   PRL_HOST_DEVICE PRL_DEVICE_INLINE static void save_layer(std::int32_t thread, const float* layer, float* to) {
-    for (std::int32_t at = thread; at < kRolloutWidth * kRolloutThreads; at += kRolloutThreads) to[at] = layer[at];
+    PRL_DEVICE_ROLLED
+    for (std::int32_t at = 4 * thread; at < kRolloutWidth * kRolloutThreads; at += 4 * kRolloutThreads) {
+      RowQuad quad;
+      load_quad(layer + at, quad.data());
+      store_quad(quad[0], quad[1], quad[2], quad[3], to + at);
+    }
   }
 
   // Of the thread's own row: the heads' outputs, and the loss's derivatives by them.
@@ -251,13 +267,11 @@ struct PpoGradient {
         const DenseLayer& layer = layer_of(index, l);
         if (l == 0) return add_layer_gradient(index.thread, layer, shared_of(block), delta, partial(index));
         add_square_gradient(index.thread, layer, saved_of(block, l - 1), delta, partial(index));
-        transpose_weights(index.thread, layer, batch.parameters, block.scratch());
-        if (index.thread < kRolloutWidth) (block.scratch() + kWidth * kWidth)[index.thread] = 0.0F;
       });
       if (l == 0) break;
       block.phase([&](const ThreadIndex& index, Own& own) {
-        multiply_tile({kRolloutWidth, kRolloutWidth, 0, kWidth * kWidth}, block.scratch(), delta, index.thread,
-                      own.tile);
+        multiply_tile({kRolloutWidth, kRolloutWidth, 0, kWidth * kWidth}, transposed_of(block.scratch(), l), delta,
+                      index.thread, own.tile);
       });
       block.phase([&](const ThreadIndex& index, Own& own) { store_delta(saved_of(block, l - 1), index, own, delta); });
     }
@@ -267,14 +281,19 @@ struct PpoGradient {
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void store_delta(const float* below, const ThreadIndex& index, const Own& own,
                                                      float* delta) const {
     PRL_DEVICE_UNROLL
-    for (std::int32_t i = 0; i < kTileEdge; ++i) {
+    for (std::int32_t half = 0; half < 2; ++half) {
       PRL_DEVICE_UNROLL
       for (std::int32_t j = 0; j < kTileEdge; ++j) {
-        const std::int32_t row = tile_row(index.thread, i / 4) + i % 4;
         const std::int32_t unit = tile_column(index.thread, j / 4) + j % 4;
-        const std::size_t at = static_cast<std::size_t>(unit) * kRows + static_cast<std::size_t>(row);
-        const float sum = own.tile[static_cast<std::size_t>(i)][static_cast<std::size_t>(j)];
-        delta[at] = sum * activation_slope(below[at]);
+        const std::int32_t at = unit * kRolloutThreads + tile_row(index.thread, half);
+        RowQuad quad;
+        load_quad(below + at, quad.data());
+        PRL_DEVICE_UNROLL
+        for (std::size_t i = 0; i < quad.size(); ++i) {
+          const float sum = own.tile[static_cast<std::size_t>(half) * 4 + i][static_cast<std::size_t>(j)];
+          quad[i] = sum * activation_slope(quad[i]);
+        }
+        store_quad(quad[0], quad[1], quad[2], quad[3], delta + at);
       }
     }
   }

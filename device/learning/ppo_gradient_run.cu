@@ -1,8 +1,10 @@
 // The device's form.
 #include "device/learning/ppo_gradient_run.hpp"
 
-#include "device/learning/ppo_gradient_launch.hpp"
+// nvcc 13 garbles the types of warp_tile.hpp if the gradient's header comes first.
 #include "device/platform/cuda_place.cuh"
+
+#include "device/learning/ppo_gradient_launch.hpp"
 
 namespace prl {
 

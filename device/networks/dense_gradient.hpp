@@ -3,8 +3,8 @@
 //
 //   dW[k][j] += sum over rows of x[k][row] d[j][row],   db[j] += sum over rows of d[j][row]
 //
-// An element is always the same thread's. Threads sum over the rows each beginning at another one, so that the words that a
-// warp reads together lie in different banks of the memory.
+// An element is always the same thread's. A thread reads four rows at a time, and neighbouring threads take those in
+// different orders, so that what they read together lies in different banks of the memory.
 #pragma once
 
 #include <array>
@@ -22,14 +22,26 @@ namespace prl {
 
 inline constexpr std::size_t kGradientRows = kRolloutThreads;
 
+using RowQuad = std::array<float, 4>;
+
+// The first of the four rows that a thread takes in its n-th turn.
+PRL_HOST_DEVICE inline std::size_t first_of_quad(std::int32_t thread, std::size_t n) {
+  return 4 * (n ^ (static_cast<std::size_t>(thread) % 8));
+}
+
 // Sum over the tile's rows of x y, or of y where x is null.
 PRL_HOST_DEVICE inline float sum_over_rows(std::int32_t thread, const float* x, const float* y) {
-  float sum = 0.0F;
-  for (std::size_t n = 0; n < kGradientRows; ++n) {
-    const std::size_t row = (n + static_cast<std::size_t>(thread)) % kGradientRows;
-    sum = x == nullptr ? sum + y[row] : multiply_add(x[row], y[row], sum);
+  RowQuad sums{};
+  PRL_DEVICE_ROLLED
+  for (std::size_t n = 0; n < kGradientRows / 4; ++n) {
+    RowQuad of_x{1.0F, 1.0F, 1.0F, 1.0F};
+    RowQuad of_y;
+    if (x != nullptr) load_quad(x + first_of_quad(thread, n), of_x.data());
+    load_quad(y + first_of_quad(thread, n), of_y.data());
+    PRL_DEVICE_UNROLL
+    for (std::size_t i = 0; i < sums.size(); ++i) sums[i] = multiply_add(of_x[i], of_y[i], sums[i]);
   }
-  return sum;
+  return (sums[0] + sums[1]) + (sums[2] + sums[3]);
 }
 
 // The first `count` threads: gradient[j] of output j.
@@ -64,16 +76,21 @@ PRL_HOST_DEVICE PRL_DEVICE_INLINE void add_square_gradient(std::int32_t thread, 
   const std::size_t k0 = static_cast<std::size_t>(thread) / 16 * kInputs;
   const std::size_t j0 = static_cast<std::size_t>(thread) % 16 * kOutputs;
   std::array<std::array<float, kOutputs>, kInputs> sums{};
-  for (std::size_t n = 0; n < kGradientRows; ++n) {
-    const std::size_t row = (n + static_cast<std::size_t>(thread)) % kGradientRows;
-    std::array<float, kOutputs> d;
+  PRL_DEVICE_ROLLED
+  for (std::size_t n = 0; n < kGradientRows / 4; ++n) {
+    const std::size_t row = first_of_quad(thread, n);
+    std::array<RowQuad, kOutputs> d;
     PRL_DEVICE_UNROLL
-    for (std::size_t j = 0; j < kOutputs; ++j) d[j] = d_outputs[(j0 + j) * kGradientRows + row];
+    for (std::size_t j = 0; j < kOutputs; ++j) load_quad(d_outputs + (j0 + j) * kGradientRows + row, d[j].data());
     PRL_DEVICE_UNROLL
     for (std::size_t k = 0; k < kInputs; ++k) {
-      const float x = inputs[(k0 + k) * kGradientRows + row];
+      RowQuad x;
+      load_quad(inputs + (k0 + k) * kGradientRows + row, x.data());
       PRL_DEVICE_UNROLL
-      for (std::size_t j = 0; j < kOutputs; ++j) sums[k][j] = multiply_add(x, d[j], sums[k][j]);
+      for (std::size_t i = 0; i < x.size(); ++i) {
+        PRL_DEVICE_UNROLL
+        for (std::size_t j = 0; j < kOutputs; ++j) sums[k][j] = multiply_add(x[i], d[j][i], sums[k][j]);
+      }
     }
   }
   PRL_DEVICE_UNROLL
