@@ -31,7 +31,7 @@ ReplayedWork::ReplayedWork(std::string name, std::function<void()> work, NamedTe
 void ReplayedWork::run() {
   if (checks_left_ > 0) {
     run_both_ways();
-  } else if (graph_ != nullptr) {
+  } else if (is_sound_) {
     graph_->replay();
     ++graph_replays;
   } else {
@@ -46,10 +46,10 @@ void ReplayedWork::run_both_ways() {
   work_();
   const std::vector<torch::Tensor> expected = snapshot();
   const std::string fault = replay_from(before, expected);
-  if (fault.empty()) return;
+  is_sound_ = fault.empty();
+  if (is_sound_) return;
   restore(before);
   work_();
-  graph_.reset();
   checks_left_ = 0;
   ++graph_fallbacks;
   print_warning(name_ + " runs without a CUDA graph, and so more slowly: " + fault);

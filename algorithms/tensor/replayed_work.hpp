@@ -40,7 +40,9 @@ class ReplayedWork {
   std::string name_;
   std::function<void()> work_;
   NamedTensors written_;
-  std::unique_ptr<CudaGraph> graph_;  // null while the work is eager
+  // A faulty graph is kept too, since freeing it may free cuBLAS's workspace under the stream's other graphs.
+  std::unique_ptr<CudaGraph> graph_;
+  bool is_sound_ = false;
   int checks_left_;
 };
 

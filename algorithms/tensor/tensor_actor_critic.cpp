@@ -19,7 +19,8 @@ class GpuActorCritic final : public GpuRolloutLearner {
         setting_(setting),
         targets_(targets),
         step_(queue(), CopyPurpose::kControl, kStepWords, 1),
-        update_(replayed("the actor-critic update", [this] { learn(); }, prepared())) {}
+        update_(replayed(
+            "the actor-critic update", [this] { learn(); }, prepared())) {}
 
   int updates_due() const override { return 1; }
 

@@ -42,7 +42,8 @@ class GpuPpo final : public GpuRolloutLearner {
         inputs_(torch::zeros({kFirstRow + most_rows_of_graph()}, queue().floats())),
         rows_(inputs_.slice(0, kFirstRow).view(torch::kInt32)),
         uploads_(queue(), CopyPurpose::kControl, resident() == nullptr ? inputs_.numel() : kFirstRow, 2),
-        preparation_(replayed("PPO's estimate of advantages", [this] { prepare(); }, prepared())) {
+        preparation_(replayed(
+            "PPO's estimate of advantages", [this] { prepare(); }, prepared())) {
     if (fused_ == nullptr) return;
     partial_gradients_ =
         torch::zeros({fused_->partial_sums(minibatches_.most_rows()), weights().numel()}, queue().floats());

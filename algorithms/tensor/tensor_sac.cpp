@@ -8,6 +8,7 @@
 #include <cmath>
 #include <cstdint>
 #include <numbers>
+#include <optional>
 #include <utility>
 
 #include "algorithms/sac/sac.hpp"
@@ -41,6 +42,7 @@ class GpuSac final : public GpuReplayLearner {
         targets_(layout().critics, layout().spec.activation, target_weights_, critic_inputs_[2]),
         d_heads_(policy_.prepare_backward(rows())[0]),
         d_values_(critics_.prepare_backward(2 * rows())),
+        d_error_(torch::full({}, weight_, queue().floats())),
         d_smaller_(torch::eye(2, queue().floats()).mul_(-weight_).view({2, 2, 1, 1})) {
     keep("target parameters", of_critics(target_weights_));
     update_.emplace(replayed("SAC's update", [this] { learn(); }));
@@ -86,9 +88,10 @@ class GpuSac final : public GpuReplayLearner {
     queue().join();
 
     const torch::Tensor soft_values = next_values.addcmul(alpha, entropies[1]);
-    const torch::Tensor errors = values.narrow(1, 0, rows()) - transitions.rewards.addcmul(transitions.discounts, soft_values);
+    const torch::Tensor errors =
+        values.narrow(1, 0, rows()) - transitions.rewards.addcmul(transitions.discounts, soft_values);
     torch::Tensor d_errors = d_values_.narrow(1, 0, rows());
-    torch::mul_out(d_errors, errors, weight_);
+    torch::mul_out(d_errors, errors, d_error_);
     queue().fork([&] { add_sums(errors, entropies[0], policy_values, alpha); });
     critics_.backward(queue(), rows(), flat_gradient());
     pass_back_sample(sample, critics_.input_derivatives(rows(), state_size_), d_entropy);
@@ -179,6 +182,7 @@ class GpuSac final : public GpuReplayLearner {
   StackedMlps targets_;
   torch::Tensor d_heads_;
   torch::Tensor d_values_;
+  torch::Tensor d_error_;    // weight_, on the device
   torch::Tensor d_smaller_;  // [i]: the policy loss's derivatives by both critics, if critic i has the smaller value
   std::optional<ReplayedWork> update_;
 };

@@ -66,7 +66,8 @@ struct PpoGradient {
       block.phase([&](const ThreadIndex& index, Own&) {
         derive_outputs(stack_of(index), index, position_of(index, first), shared_of(block));
       });
-      block.phase([&](const ThreadIndex& index, Own&) { add_head_gradients(stack_of(index), index, shared_of(block)); });
+      block.phase(
+          [&](const ThreadIndex& index, Own&) { add_head_gradients(stack_of(index), index, shared_of(block)); });
       block.phase([&](const ThreadIndex& index, Own&) { derive_last_layer(stack_of(index), index, shared_of(block)); });
       backward(block);
     }
@@ -187,7 +188,8 @@ struct PpoGradient {
     for (std::size_t k = 0; k < kWidth; ++k) {
       float sum = 0.0F;
       for (std::size_t j = 0; has_policy(stack) && j < kHeadSize; ++j) {
-        sum = multiply_add(outputs[j * kRows], batch.parameters[network.policy_head.weight_offset + k * kHeadSize + j], sum);
+        sum = multiply_add(outputs[j * kRows], batch.parameters[network.policy_head.weight_offset + k * kHeadSize + j],
+                           sum);
       }
       if (has_value(stack))
         sum = multiply_add(outputs[kHeadSize * kRows], batch.parameters[network.value_head.weight_offset + k], sum);

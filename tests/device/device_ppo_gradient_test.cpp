@@ -67,11 +67,12 @@ std::vector<float> gradient_of_kernels(MadeUp<E>& made, std::int32_t slices, Thr
   // The clip range is the one in memory.
   prl::PpoLossSetting loss = kLoss;
   loss.clip = 0.5F;
-  const prl::PpoGradient<E> kernel{prl::rollout_network(made.layout),
-                                   loss,
-                                   {made.run->segment(), made.returns.data(), kMinibatch, rows.data(), advantages.data(),
-                                    made.parameters.data(), &kLoss.clip, partial.data(), terms.data()},
-                                   slices};
+  const prl::PpoGradient<E> kernel{
+      prl::rollout_network(made.layout),
+      loss,
+      {made.run->segment(), made.returns.data(), kMinibatch, rows.data(), advantages.data(), made.parameters.data(),
+       &kLoss.clip, partial.data(), terms.data()},
+      slices};
   const auto blocks = slices * static_cast<std::int32_t>(kernel.network.stack_count());
   prl::HostPlace(order).for_blocks(blocks, kernel.kSharedBytes, kernel);
   std::vector<float> gradient(count);

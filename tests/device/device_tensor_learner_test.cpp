@@ -44,8 +44,9 @@ std::vector<float> change_from(const std::vector<float>& first, std::span<const 
 
 void check_diagnostics(const prl::Diagnostics& seen, const prl::Diagnostics& expected) {
   using prl::Diagnostics;
-  for (const auto field : {&Diagnostics::policy_loss, &Diagnostics::value_loss, &Diagnostics::entropy,
-                           &Diagnostics::approximate_kl, &Diagnostics::clip_fraction, &Diagnostics::explained_variance}) {
+  for (const auto field :
+       {&Diagnostics::policy_loss, &Diagnostics::value_loss, &Diagnostics::entropy, &Diagnostics::approximate_kl,
+        &Diagnostics::clip_fraction, &Diagnostics::explained_variance}) {
     REQUIRE((seen.*field).has_value() == (expected.*field).has_value());
     CHECK((seen.*field).value_or(0.0) == Approx((expected.*field).value_or(0.0)).epsilon(1e-3).margin(2e-5));
   }
@@ -78,8 +79,10 @@ void compare_rounds(const RuleSetting& rule, const prl::NetworkSpec& spec, Compa
     processor.learn(blocks.view());
     gpu.learn({});
     const std::size_t weights = layout.buffers.offset;
-    CHECK(prl::test::relative_distance(change_from(first, seen, weights), change_from(first, expected, weights)) < 2e-3);
-    for (std::size_t i = weights; i < first.size(); ++i) CHECK(seen[i] == Approx(expected[i]).epsilon(1e-4).margin(1e-6));
+    CHECK(prl::test::relative_distance(change_from(first, seen, weights), change_from(first, expected, weights)) <
+          2e-3);
+    for (std::size_t i = weights; i < first.size(); ++i)
+      CHECK(seen[i] == Approx(expected[i]).epsilon(1e-4).margin(1e-6));
     check_diagnostics(gpu.learner().diagnostics(), processor.learner().diagnostics());
   }
 }
