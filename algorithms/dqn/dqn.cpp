@@ -217,7 +217,9 @@ void DqnLearner::set_first_priorities(Shard& shard, int added) {
 
 void DqnLearner::set_priorities_of_batch(Shard& shard, std::span<const float> errors) {
   if (!shard.priorities) return;
-  for (std::size_t j = 0; j < errors.size(); ++j) shard.priorities->set_priority(shard.slots[j], priority_of(errors[j]));
+  for (std::size_t j = 0; j < errors.size(); ++j) {
+    shard.priorities->set_priority(shard.slots[j], priority_of(errors[j]));
+  }
 }
 
 void DqnLearner::compute_errors(Shard& shard, int rows) const {

@@ -84,7 +84,8 @@ void GpuLearner::load_state() {
 
 void GpuLearner::add_state(RunState& state) {
   if (is_loaded_) {
-    queue_->run([&] { for_kept([](const torch::Tensor& on_host, const torch::Tensor& kept) { on_host.copy_(kept); }); });
+    queue_->run(
+        [&] { for_kept([](const torch::Tensor& on_host, const torch::Tensor& kept) { on_host.copy_(kept); }); });
   }
   add_host_state(state);
 }

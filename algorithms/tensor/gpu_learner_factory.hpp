@@ -15,7 +15,7 @@ namespace prl {
 
 // What prl's own kernels offer a learner. Both must outlive it.
 struct GpuKernelsOfLearner {
-  ResidentRollouts* rollouts = nullptr;   // read in place of the segments that ingest() gets; null if CPUs collect
+  ResidentRollouts* rollouts = nullptr;  // read in place of the segments that ingest() gets; null if CPUs collect
   FusedPpoGradient* gradient = nullptr;  // null if LibTorch computes the gradient
 };
 

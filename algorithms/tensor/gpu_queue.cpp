@@ -97,8 +97,8 @@ void GpuQueue::finish(Transfer& transfer) {
 
 Uploads::Uploads(GpuQueue& queue, CopyPurpose purpose, std::int64_t words, int buffers) : queue_(queue) {
   for (int buffer = 0; buffer < buffers; ++buffer) {
-    buffers_.push_back(
-        {&queue.add_transfer(purpose, words), torch::zeros({words}, queue.floats()), c10::Event(queue.device().type())});
+    buffers_.push_back({&queue.add_transfer(purpose, words), torch::zeros({words}, queue.floats()),
+                        c10::Event(queue.device().type())});
     GpuQueue::record(buffers_.back().free, queue.stream());
   }
 }

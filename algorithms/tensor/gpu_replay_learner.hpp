@@ -69,7 +69,7 @@ class GpuReplayLearner : public GpuLearner {
   std::int64_t rows_;
   std::int64_t record_words_;
   std::vector<int> slots_;
-  torch::Tensor records_;  // [capacity][record_words_]; undefined if the replay stays on the host
+  torch::Tensor records_;             // [capacity][record_words_]; undefined if the replay stays on the host
   std::optional<long> records_sent_;  // ReplayBuffer::added() as of the last time
   // An update's inputs are its step, its slots, its numbers, and the records if they come from the host.
   std::int64_t first_number_;

@@ -26,7 +26,8 @@ SegmentTensors::SegmentTensors(const TimeMajorSegment& segment, torch::Device de
   if (segment.cut_observations != nullptr) {
     cut_observations = view_of(segment.cut_observations, observations.sizes(), device);
   }
-  ends = torch::from_blob(segment.ends, {segment.steps, segment.environments}, torch::dtype(torch::kUInt8).device(device));
+  ends =
+      torch::from_blob(segment.ends, {segment.steps, segment.environments}, torch::dtype(torch::kUInt8).device(device));
 }
 
 TimeMajorSegment SegmentTensors::view() const {
@@ -110,7 +111,8 @@ void GpuRolloutLearner::normalise() {
     }
     samples.push_back(raw_.observations);
   }
-  const torch::Tensor rewards = spec.clip_rewards ? segment_.rewards.copy_(raw_.rewards.clamp(-1.0, 1.0)) : raw_.rewards;
+  const torch::Tensor rewards =
+      spec.clip_rewards ? segment_.rewards.copy_(raw_.rewards.clamp(-1.0, 1.0)) : raw_.rewards;
   if (spec.normalise_rewards) {
     samples.push_back(discounted_returns(by_step(rewards), raw_.ends, gamma_, running_returns_).view({-1, 1}));
   }
@@ -126,15 +128,16 @@ void GpuRolloutLearner::take_own_values(const torch::Tensor& values) {
   cut[-1].logical_or_(segment_.ends[-1] == 0);
   const int most_cuts = plan().cut_rows > 0 ? std::min(plan().cut_rows, plan().steps) : plan().steps;
   const torch::Tensor steps = std::get<1>(cut.to(torch::kFloat32).topk(most_cuts, 0, true, /*sorted=*/false));
-  const torch::Tensor rows = torch::arange(plan().environments, steps.options()).add(steps, plan().environments).flatten();
+  const torch::Tensor rows =
+      torch::arange(plan().environments, steps.options()).add(steps, plan().environments).flatten();
   const torch::Tensor next_values = network_.values(network_.inputs(segment_.cut_observations.index_select(0, rows)));
   segment_.bootstrap.index_copy_(0, rows, next_values.squeeze(1)).masked_fill_(cut.logical_not().flatten(), 0.0);
 }
 
 void GpuRolloutLearner::estimate_advantages(float lambda) {
   if (resident_ == nullptr) return take_estimates(tensor_advantages(reward_tensors(), gamma_, lambda));
-  resident_->write_advantages(segment_.view(), gamma_, lambda, advantages_.data_ptr<float>(), returns_.data_ptr<float>(),
-                              queue().native_stream());
+  resident_->write_advantages(segment_.view(), gamma_, lambda, advantages_.data_ptr<float>(),
+                              returns_.data_ptr<float>(), queue().native_stream());
 }
 
 void GpuRolloutLearner::correct_by_vtrace(const torch::Tensor& log_ratios, const VtraceCoefficients& coefficients) {

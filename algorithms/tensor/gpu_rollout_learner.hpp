@@ -24,9 +24,9 @@ struct SegmentTensors {
   SegmentTensors(const TimeMajorSegment& segment, torch::Device device);
   TimeMajorSegment view() const;
 
-  torch::Tensor observations;      // [T N][observation_size]
-  torch::Tensor actions;           // [T N][action_size]
-  torch::Tensor log_probs;         // [T N], like the next three
+  torch::Tensor observations;  // [T N][observation_size]
+  torch::Tensor actions;       // [T N][action_size]
+  torch::Tensor log_probs;     // [T N], like the next three
   torch::Tensor values;
   torch::Tensor rewards;
   torch::Tensor bootstrap;

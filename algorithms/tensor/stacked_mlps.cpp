@@ -40,7 +40,8 @@ const torch::Tensor& StackedMlps::forward() {
 }
 
 torch::Tensor StackedMlps::prepare_backward(std::int64_t rows) {
-  for (Layer& layer : layers_) layer.deltas = torch::zeros({count_, rows, layer.place.outputs}, layer.weights.options());
+  for (Layer& layer : layers_)
+    layer.deltas = torch::zeros({count_, rows, layer.place.outputs}, layer.weights.options());
   return layers_.back().deltas;
 }
 

@@ -72,7 +72,8 @@ void StagedRollouts::place_steps(const TrajectoryView& trajectory, int environme
   }
 }
 
-int StagedRollouts::place_cuts(const TrajectoryView& trajectory, int environment, const float* parameters, std::int64_t placed) {
+int StagedRollouts::place_cuts(const TrajectoryView& trajectory, int environment, const float* parameters,
+                               std::int64_t placed) {
   float* const words = on_host_.observations;
   int cuts = 0;
   for (int t = 0; t < on_host_.steps; ++t) {

@@ -17,7 +17,8 @@ torch::Device torch_gpu_device();
 void set_copy_listener(CopyListener listener);
 void count_copy(CopyPurpose purpose, std::size_t bytes, double seconds);
 
-// Copies `from` into `to` on the current stream, and waits for that. The listener hears of it if exactly one of them is on the GPU.
+// Copies `from` into `to` on the current stream, and waits for that. The listener hears of it if exactly one of them
+// is on the GPU.
 void counted_copy(CopyPurpose purpose, const torch::Tensor& from, const torch::Tensor& to);
 
 // Returns `tensor` itself if it is on `device`, and otherwise a counted copy.

@@ -77,7 +77,8 @@ class CudaPlace {
 
   template <typename Body>
   void for_threads(std::int64_t count, const Body& body, DeviceStream stream = nullptr) const {
-    threads_kernel<<<covering_blocks(count, kBlockThreads), kBlockThreads, 0, static_cast<cudaStream_t>(stream)>>>(body);
+    threads_kernel<<<covering_blocks(count, kBlockThreads), kBlockThreads, 0, static_cast<cudaStream_t>(stream)>>>(
+        body);
     check_cuda(cudaGetLastError(), "launching a kernel");
   }
 
@@ -87,7 +88,8 @@ class CudaPlace {
   }
 
   template <typename Body>
-  void for_blocks(std::int32_t blocks, std::size_t shared_bytes, const Body& body, DeviceStream stream = nullptr) const {
+  void for_blocks(std::int32_t blocks, std::size_t shared_bytes, const Body& body,
+                  DeviceStream stream = nullptr) const {
     require_shared_memory<Body>(shared_bytes);
     const std::size_t floats = static_cast<std::size_t>(blocks) * scratch_floats<Body>();
     if (scratch_.size() < floats) scratch_ = DeviceBuffer<float>(floats);

@@ -82,7 +82,8 @@ class PolicyRolloutLaunch final : public PolicyRolloutRun {
 
   void write_advantages(const TimeMajorSegment& segment, float gamma, float lambda, float* advantages, float* targets,
                         DeviceStream stream) override {
-    place_.for_threads(segment.environments, GeneralisedAdvantages{segment, gamma, lambda, advantages, targets}, stream);
+    place_.for_threads(segment.environments, GeneralisedAdvantages{segment, gamma, lambda, advantages, targets},
+                       stream);
   }
 
   void write_vtrace(const TimeMajorSegment& segment, const float* log_ratios, const VtraceCoefficients& coefficients,

@@ -38,8 +38,10 @@ std::string preset_of_checkpoint(const RunConfiguration& c) {
   return name;
 }
 
-// Whether the default preset is to have sizes that fill a GPU. Fewer environments, or rounds of a given length with the
-// CPU's number of them, keep the CPU's sizes.
+constexpr std::string_view kGpuPreset = "gpu";
+
+// Whether a run without a preset is to get that one. Few environments, or rounds of a given length with the default
+// number of them, keep the CPU's default.
 bool takes_sizes_of_gpu(const RunConfiguration& c) {
   constexpr int kLeastEnvironments = 256;
   if (!c.mode.needs_gpu || c.gpu_learner == GpuLearnerKind::kProcessor || c.algorithm() != "ppo") return false;
@@ -66,12 +68,8 @@ std::string_view preset_for_observations(const RunConfiguration& c, std::string_
 
 RulePreset fitted_default(const RunConfiguration& c, std::string_view name, const EnvironmentInfo& environment,
                           const std::vector<RulePreset>& presets) {
-  const std::string_view base = takes_sizes_of_gpu(c) ? "gpu" : preset_for_observations(c, name, environment);
+  const std::string_view base = preset_for_observations(c, name, environment);
   RulePreset preset = preset_named(base.empty() ? name : base, presets);
-  if (base == "gpu" && c.settings.has("--envs") && c.environments <= kMostEnvironments) {
-    // Each environment keeps its steps of a round.
-    preset.steps_per_round = preset.steps_per_round / preset.environments * c.environments;
-  }
   // Atari's protocol clips the rewards instead, and preset lstm normalises already.
   if (environment.clip_rewards || preset.name == "lstm") return preset;
   preset.name = name == kApexDefaultPreset ? kApexDefaultPreset : kDefaultPreset;  // `name` does not last
@@ -159,9 +157,14 @@ RulePreset choose_preset(const EnvironmentInfo& environment, RunConfiguration& c
     name = c.preset.empty() ? presets.front().name : c.preset;
     const bool has_cnn = environment.image && descriptor_of(c.rule).capabilities.images;
     if (has_cnn && name == "sb3-defaults") name = "sb3-atari";
+    if (c.preset.empty() && takes_sizes_of_gpu(c)) name = kGpuPreset;
   }
   RulePreset preset =
       is_default_preset(name) ? fitted_default(c, name, environment, presets) : preset_named(name, presets);
+  if (name == kGpuPreset && c.settings.has("--envs") && c.environments <= kMostEnvironments) {
+    // Each environment keeps its steps of a round.
+    preset.steps_per_round = preset.steps_per_round / preset.environments * c.environments;
+  }
   warn_of_unsuited_preset(preset, presets, environment, c);
   return preset;
 }

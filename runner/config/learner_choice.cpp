@@ -56,7 +56,8 @@ std::string why_no_torch_gpu() {
 }
 
 std::string why_not_resident(const RunConfiguration& c) {
-  if (const std::string_view reason = why_no_gpu_learner(c.rule, c.network); !reason.empty()) return std::string(reason);
+  if (const std::string_view reason = why_no_gpu_learner(c.rule, c.network); !reason.empty())
+    return std::string(reason);
   if (c.mode.asynchronous || c.mode.learner_beside_workers) {
     return "the next round's rollouts would overwrite those that the learner reads: omit --schedule";
   }

@@ -47,7 +47,9 @@ void learn_from_gpu(const TrainerInputs& inputs, const LearnerMain& learner_main
   if (!rounds_stay) return train_centrally(inputs, std::move(collector), learner_main);
 
   const std::unique_ptr<FusedPpoGradient> gradient = learner == "kernels" ? make_fused_gradient(inputs) : nullptr;
-  const auto ended_episodes = [&tally = *collector](std::span<double> running) { return tally.ended_episodes(running); };
+  const auto ended_episodes = [&tally = *collector](std::span<double> running) {
+    return tally.ended_episodes(running);
+  };
   CentralTrainer trainer(inputs.configuration, inputs.layout, std::move(collector),
                          {{resident, gradient.get()}, ended_episodes});
   learner_main(trainer);

@@ -56,7 +56,8 @@ class StandInRollouts final : public PolicyRolloutRun {
   void write_advantages(const TimeMajorSegment& segment, float gamma, float lambda, float* advantages, float* targets,
                         DeviceStream stream) override {
     launch(stream, [=, this] {
-      host_->write_advantages(on_host(segment), gamma, lambda, host_address(advantages), host_address(targets), nullptr);
+      host_->write_advantages(on_host(segment), gamma, lambda, host_address(advantages), host_address(targets),
+                              nullptr);
     });
   }
   void write_vtrace(const TimeMajorSegment& segment, const float* log_ratios, const VtraceCoefficients& coefficients,
