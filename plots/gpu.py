@@ -26,9 +26,12 @@ def devices(study: StudyResults) -> list[str]:
 
 
 def learner(study: StudyResults, row: Values) -> str | None:
-    """The learners that the runs on the GPU have recorded."""
-    names = {run["gpu"]["learner"] for run in study.runs(row["cell"]) if "gpu" in run}
-    return ", ".join(sorted(names)) or None
+    """The learners that the runs on the GPU have recorded, and whether one had to do without a CUDA graph."""
+    sections = [run["gpu"] for run in study.runs(row["cell"]) if "gpu" in run]
+    names = sorted({section["learner"] for section in sections})
+    if any(section.get("graph_fallbacks") for section in sections):
+        names.append("a CUDA graph failed")
+    return ", ".join(names) or None
 
 
 @measures(BYTES)
@@ -101,4 +104,6 @@ def kernels_table(study: StudyResults) -> Table | None:
         of_goal = percent(best.rate / kernel["to_reach"]) if "to_reach" in kernel else None
         rate = number(best.rate, unit=best.unit)
         rows.append(Row([kernel["label"], best.size, duration(best.seconds), rate, speedup, of_goal]))
-    return Table("", ["kernel", "size", "time", "rate", "speedup over all CPU cores", "share of our goal for an H200"], rows)
+    return Table(
+        "", ["kernel", "size", "time", "rate", "speedup over all CPU cores", "share of our goal for an H200"], rows
+    )

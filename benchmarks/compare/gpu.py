@@ -40,7 +40,9 @@ def own_entrant(
 
     def sample(record: Sample) -> Sample:
         gpu = record["gpu"]
-        return {**figures(record), "device": gpu["device"], "precision": "float32", "learner": gpu["learner"]}
+        learner = gpu["learner"] + (", a CUDA graph failed" if gpu.get("graph_fallbacks") else "")
+        precision = "TF32" if gpu["tf32"] else "float32"
+        return {**figures(record), "device": gpu["device"], "precision": precision, "learner": learner}
 
     entrant = training_entrant(setting, environment, variant, options)
     return replace(entrant, row=replace(entrant.row, keep=sample))

@@ -58,7 +58,11 @@ void measure(benchmark::State& state, RunConfiguration c) {
       if (c.mode.asynchronous || c.mode.local_parameters) c.warmup_rounds = (c.workers + 1) / 2;
     }
   }
-  if (c.gpu_kernels == GpuKernels::kHost) state.SetLabel(kHostKernelsLabel);
+  if (c.gpu_kernels == GpuKernels::kHost) {
+    state.SetLabel(kHostKernelsLabel);
+  } else if (c.mode.collects_on_gpu || c.device == Device::kCuda) {
+    ++c.warmup_rounds;  // The first two runs of a CUDA graph are compared with the eager update.
+  }
   time_rounds(state, c);
 }
 

@@ -85,6 +85,16 @@ def test_a_speedup_is_over_all_cores_at_the_same_size() -> None:
     assert "H200" in markdown_text("studies/gpu", {"study": study})
 
 
+def test_a_row_says_if_one_of_its_runs_lost_a_graph() -> None:
+    sound, eager = record(1.0, "tensors"), record(1.0, "tensors")
+    eager["gpu"]["graph_fallbacks"] = 1
+    rows = [
+        row_of(with_runs("gpu", {"gpu.sac-gpu": [sound, last]}).item("large_networks"), "GPU")
+        for last in (sound, eager)
+    ]
+    assert rows[0]["learner"] == "tensors" != rows[1]["learner"]
+
+
 @pytest.mark.parametrize("archive", ["gpu.tar.xz", "gpu-kernels.tar.xz"])
 def test_a_released_result_shows_its_kernels_and_checks(archive: str) -> None:
     with opened(STORED / archive) as results:
