@@ -33,9 +33,9 @@ def build(request, tmp_path_factory):
 def test_it_trains_with_the_learner_that_it_names_or_is_left_out(tmp_path, build, study, cell):
     learner = cell.option("gpu-learner")
     collects = cell.option("collect") == "gpu"
-    # With `auto`, a synchronous row's learner would depend on the build.
+    # A synchronous row names its learner, or else the build would decide whether the CPU or the GPU learns.
     assert learner or not collects or cell.option("schedule") == "pipelined"
-    _, *words = cell.arguments(study.amounts_of(load_profile("smoke")) | {"workers": 2}, 1, StepCosts())
+    _, *words = cell.arguments(study.amounts_of(load_profile("smoke")) | {"workers": 2, "all_cores": 2}, 1, StepCosts())
     options = dict(zip(words[::2], words[1::2], strict=True))
     options.pop("--steps", None)
     options.pop("--stop-after", None)
@@ -47,9 +47,12 @@ def test_it_trains_with_the_learner_that_it_names_or_is_left_out(tmp_path, build
     outcome = run(["train", *(word for pair in options.items() for word in pair)], tmp_path, program=build.program)
     planned = {name.removeprefix("--"): value for name, value in options.items()}
     if reason := gpu.why_not(build, planned):
-        assert build.program != STAND_IN and "make build" in reason and "make build" in outcome.errors
+        assert build.program != STAND_IN and "make build" in reason
+        # `auto` would let the CPU learn in a row that is labelled as the GPU's.
+        assert learner == "auto" or "make build" in outcome.errors
         return
     assert outcome.status == 0, outcome.errors
     record = read_json(tmp_path / "run.json")
     assert "Stand-in" in record["gpu"]["device"]
-    assert not collects or record["gpu"]["learner"] == (learner or "processor")
+    expected = ("kernels", "libtorch") if learner == "auto" else (learner or "processor",)
+    assert not collects or record["gpu"]["learner"] in expected

@@ -86,13 +86,12 @@ def test_a_speedup_is_over_all_cores_at_the_same_size() -> None:
 
 
 def test_a_row_says_if_one_of_its_runs_lost_a_graph() -> None:
-    sound, eager = record(1.0, "tensors"), record(1.0, "tensors")
+    sound = record(1.0, "libtorch")
+    eager = record(1.0, "libtorch")
     eager["gpu"]["graph_fallbacks"] = 1
-    rows = [
-        row_of(with_runs("gpu", {"gpu.sac-gpu": [sound, last]}).item("large_networks"), "GPU")
-        for last in (sound, eager)
-    ]
-    assert rows[0]["learner"] == "tensors" != rows[1]["learner"]
+    runs = {"gpu.ppo_4096-cartpole-libtorch": [sound, sound], "gpu.ppo_65536-cartpole-libtorch": [sound, eager]}
+    table = with_runs("gpu", runs).item("speed")
+    assert row_of(table, "4,096")["learner"] == "libtorch" != row_of(table, "65,536")["learner"]
 
 
 @pytest.mark.parametrize("archive", ["gpu.tar.xz", "gpu-kernels.tar.xz"])
