@@ -59,7 +59,7 @@ def test_autograd_and_the_torch_module_agree(tmp_path, trunk):
     [
         ("--hidden none --value-hidden 4", "hidden layer"),
         ("--value-hidden 0", "--value-hidden"),
-        ("--value-hidden 64 --hidden 64,64 --collect gpu --gpu-kernels host", "--value-hidden"),
+        ("--value-hidden 64 --hidden 64,64 --collect gpu --gpu-learner processor", "--value-hidden"),
     ],
 )
 def test_a_network_that_cannot_be_is_refused(tmp_path, options, named):

@@ -33,9 +33,9 @@ def build(request, tmp_path_factory):
 def test_it_trains_with_the_learner_that_it_names_or_is_left_out(tmp_path, build, study, cell):
     learner = cell.option("gpu-learner")
     collects = cell.option("collect") == "gpu"
-    # With `auto`, a synchronous row's learner would depend on the build.
+    # A synchronous row that names no learner would get one that depends on the build.
     assert learner or not collects or cell.option("schedule") == "pipelined"
-    _, *words = cell.arguments(study.amounts_of(load_profile("smoke")) | {"workers": 2}, 1, StepCosts())
+    _, *words = cell.arguments(study.amounts_of(load_profile("smoke")) | {"workers": 2, "all_cores": 2}, 1, StepCosts())
     options = dict(zip(words[::2], words[1::2], strict=True))
     options.pop("--steps", None)
     options.pop("--stop-after", None)
@@ -52,4 +52,7 @@ def test_it_trains_with_the_learner_that_it_names_or_is_left_out(tmp_path, build
     assert outcome.status == 0, outcome.errors
     record = read_json(tmp_path / "run.json")
     assert "Stand-in" in record["gpu"]["device"]
-    assert not collects or record["gpu"]["learner"] == (learner or "processor")
+    if learner == "auto":
+        assert record["gpu"]["learner"] != "processor"
+    elif collects:
+        assert record["gpu"]["learner"] == (learner or "processor")

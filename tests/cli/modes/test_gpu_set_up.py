@@ -58,8 +58,8 @@ def test_auto_takes_the_gpu_where_it_can_and_says_why(tmp_path, options, learner
         ("", 2048, 32),
         ("--envs 256", 256, 32),
         ("--envs 8", 8, 256),
-        ("--gpu-learner processor", 8, 256),
-        ("--preset default", 8, 256),
+        ("--gpu-learner processor", 16, 128),
+        ("--preset default", 16, 128),
     ],
 )
 def test_the_default_sizes_suit_the_place_that_learns(tmp_path, options, environments, steps):
