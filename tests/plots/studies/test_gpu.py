@@ -85,6 +85,15 @@ def test_a_speedup_is_over_all_cores_at_the_same_size() -> None:
     assert "H200" in markdown_text("studies/gpu", {"study": study})
 
 
+def test_a_row_says_if_one_of_its_runs_lost_a_graph() -> None:
+    sound = record(1.0, "libtorch")
+    eager = record(1.0, "libtorch")
+    eager["gpu"]["graph_fallbacks"] = 1
+    runs = {"gpu.ppo_4096-cartpole-libtorch": [sound, sound], "gpu.ppo_65536-cartpole-libtorch": [sound, eager]}
+    table = with_runs("gpu", runs).item("speed")
+    assert row_of(table, "4,096")["learner"] == "libtorch" != row_of(table, "65,536")["learner"]
+
+
 @pytest.mark.parametrize("archive", ["gpu.tar.xz", "gpu-kernels.tar.xz"])
 def test_a_released_result_shows_its_kernels_and_checks(archive: str) -> None:
     with opened(STORED / archive) as results:
