@@ -56,7 +56,8 @@ struct CudaGraph::Room {
   alignas(std::max_align_t) std::array<std::byte, 16384> bytes;
 };
 
-CudaGraph::CudaGraph(const std::function<void()>& work) : graph_(std::make_unique<Room>()) {
+CudaGraph::CudaGraph(const std::function<void()>& work)
+    : graph_(std::make_unique<Room>()), destroy_(graph_functions().destroy) {
   const GraphFunctions& functions = graph_functions();
   // After a failed capture, LibTorch's allocator may still refer to the graph. It is therefore never freed.
   Room* const graph = graph_.release();
@@ -68,7 +69,7 @@ CudaGraph::CudaGraph(const std::function<void()>& work) : graph_(std::make_uniqu
   graph_.reset(graph);
 }
 
-CudaGraph::~CudaGraph() { graph_functions().destroy(graph_.get()); }
+CudaGraph::~CudaGraph() { destroy_(graph_.get()); }
 
 void CudaGraph::replay() { graph_functions().replay(graph_.get()); }
 

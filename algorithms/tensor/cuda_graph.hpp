@@ -24,6 +24,7 @@ class CudaGraph {
  private:
   struct Room;
   std::unique_ptr<Room> graph_;
+  void (*destroy_)(void* graph);
 };
 
 }  // namespace prl

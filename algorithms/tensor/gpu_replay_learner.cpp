@@ -11,7 +11,7 @@ constexpr std::int64_t kFirstSlot = 4;
 static_assert(kStepWords <= kFirstSlot);
 
 // New records cross in copies of about this size, at most.
-constexpr std::int64_t kWordsOfRecords = std::int64_t{1} << 18U;
+constexpr std::int64_t kWordsOfRecords = 262'144;
 
 int rows_of_shard(const GpuLearnerParts& parts) { return parts.on_host->rows_of(parts.only_gradient_of.value_or(0)); }
 

@@ -8,7 +8,6 @@
 #include <cmath>
 #include <cstdint>
 #include <numbers>
-#include <optional>
 #include <utility>
 
 #include "algorithms/sac/sac.hpp"
@@ -43,9 +42,9 @@ class GpuSac final : public GpuReplayLearner {
         d_heads_(policy_.prepare_backward(rows())[0]),
         d_values_(critics_.prepare_backward(2 * rows())),
         d_error_(torch::full({}, weight_, queue().floats())),
-        d_smaller_(torch::eye(2, queue().floats()).mul_(-weight_).view({2, 2, 1, 1})) {
+        d_smaller_(torch::eye(2, queue().floats()).mul_(-weight_).view({2, 2, 1, 1})),
+        update_(replayed("SAC's update", [this] { learn(); }, {{"target parameters", target_weights_}})) {
     keep("target parameters", of_critics(target_weights_));
-    update_.emplace(replayed("SAC's update", [this] { learn(); }));
   }
 
  private:
@@ -60,7 +59,7 @@ class GpuSac final : public GpuReplayLearner {
 
   void launch(int /*update*/) override {
     send_drawn_batch();
-    update_->run();
+    update_.run();
   }
 
   void learn() {
@@ -184,7 +183,7 @@ class GpuSac final : public GpuReplayLearner {
   torch::Tensor d_values_;
   torch::Tensor d_error_;    // weight_, on the device
   torch::Tensor d_smaller_;  // [i]: the policy loss's derivatives by both critics, if critic i has the smaller value
-  std::optional<ReplayedWork> update_;
+  ReplayedWork update_;
 };
 
 }  // namespace
