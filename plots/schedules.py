@@ -61,5 +61,5 @@ def environments(study: StudyResults, row: Values) -> int:
 
 def batch_steps(study: StudyResults, row: Values) -> int:
     """The steps from which the learner learns at a time."""
-    configuration = study.runs(row["cell"])[0]["configuration"]
-    return int(configuration["steps_per_round"]) // batches_per_round(configuration)
+    record = study.runs(row["cell"])[0]
+    return int(record["configuration"]["steps_per_round"]) // batches_per_round(record)

@@ -38,17 +38,17 @@ add_library(prl_runner_cold OBJECT ${cold_sources})
 target_link_libraries(prl_runner_cold PRIVATE prl_settings ${libraries} prl_cold_code prl_build_info)
 target_compile_definitions(prl_runner_cold PRIVATE PRL_VERSION="${PROJECT_VERSION}")
 
-set(keywords_file ${CMAKE_SOURCE_DIR}/python/prl/sb3_keywords.toml)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${keywords_file})
-file(READ ${keywords_file} keywords)
-file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/sb3_keywords_text.hpp @ONLY
-  CONTENT "#pragma once\ninline constexpr const char* kSb3KeywordsText = R\"toml(@keywords@)toml\";\n")
-
-set(secret_names_file ${CMAKE_SOURCE_DIR}/python/prl/secret_names.txt)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${secret_names_file})
-file(STRINGS ${secret_names_file} secret_names)
-file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/secret_names_text.hpp @ONLY
-  CONTENT "#pragma once\ninline constexpr const char* kSecretNamesText = R\"regex(@secret_names@)regex\";\n")
+# The program shares these files with the package.
+function(prl_embed file constant)
+  set(path ${CMAKE_SOURCE_DIR}/python/prl/${file})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
+  file(READ ${path} text)
+  get_filename_component(stem ${file} NAME_WE)
+  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/${stem}_text.hpp @ONLY
+    CONTENT "#pragma once\ninline constexpr const char* @constant@ = R\"text(@text@)text\";\n")
+endfunction()
+prl_embed(sb3_keywords.toml kSb3KeywordsText)
+prl_embed(shared_arguments.txt kSharedArgumentsText)
 
 # Puts cells together. The library is apart from the program, so that tests and benchmarks can run cells in process.
 add_library(prl_runner STATIC ${sources} $<TARGET_OBJECTS:prl_runner_cold>)

@@ -13,7 +13,7 @@ ALLOWED = {
     "device": ({"core", "envs", "device"}, ()),
     "algorithms": ({"core", "algorithms", "presets_text.hpp"}, ("torch/",)),
     "parallel": ({"core", "parallel"}, ("tbb/", "mpi.h", "thread")),
-    "runner": ({"core", "envs", "device", "algorithms", "parallel", "runner", "build_info.hpp", "sb3_keywords_text.hpp", "secret_names_text.hpp"}, ("tbb/", "thread", "nlohmann/", "CLI/")),
+    "runner": ({"core", "envs", "device", "algorithms", "parallel", "runner", "build_info.hpp", "sb3_keywords_text.hpp", "shared_arguments_text.hpp"}, ("tbb/", "thread", "nlohmann/", "CLI/")),
 }
 # The folders of runner/; each may include those before it. The files directly in runner/ come last.
 RUNNER_LAYERS = ("process", "config", "loop", "io", "trainers", "tabular", "launch", "cli", "tune")

@@ -1,8 +1,10 @@
-// libprl_loopback.so, which makes a launcher of Open MPI listen on loopback (parallel/transport/mpi/mpi_loopback.hpp).
+// libprl_loopback.so, which makes a launcher of Open MPI or MPICH listen on loopback (parallel/transport/mpi/mpi_loopback.hpp).
 #include <dlfcn.h>
 
 #include <cstdlib>
+#include <filesystem>
 #include <string>
+#include <system_error>
 
 #include "parallel/transport/mpi/mpi_loopback_bind.hpp"
 
@@ -26,9 +28,15 @@ void leave_preloaded_libraries() {
   }
 }
 
+// A script, or the mpirun of Open MPI 5, only starts the launcher that listens, and passes this library on to it.
+bool is_launcher() {
+  if (::dlsym(RTLD_DEFAULT, "orte_init") != nullptr || ::dlsym(RTLD_DEFAULT, "prte_init") != nullptr) return true;
+  std::error_code ignored;
+  return std::filesystem::read_symlink("/proc/self/exe", ignored).extension() == ".hydra";
+}
+
 [[gnu::constructor]] void confine_launcher() {
-  // A script, or the mpirun of Open MPI 5, only starts the launcher that listens, and passes this library on to it.
-  if (::dlsym(RTLD_DEFAULT, "orte_init") == nullptr && ::dlsym(RTLD_DEFAULT, "prte_init") == nullptr) return;
+  if (!is_launcher()) return;
   bind_to_loopback(true);
   leave_preloaded_libraries();
 }

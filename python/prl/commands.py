@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shlex
 import sys
 from importlib import import_module
 
@@ -49,7 +50,7 @@ def main() -> None:
     except ModuleNotFoundError as error:
         module = str(error.name).partition(".")[0]
         package = _DISTRIBUTIONS.get(module, module)
-        message, status = f"{command} needs {package}: {sys.executable} -m pip install {package}", 1
+        message, status = f"{command} needs {package}: {shlex.quote(sys.executable)} -m pip install {package}", 1
     except BrokenPipeError:
         # Whoever read the output has left, and Python would complain again when it flushes at the exit.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())

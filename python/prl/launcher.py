@@ -19,7 +19,14 @@ from pathlib import Path
 from types import FrameType
 from typing import IO, Any
 
-from prl.mpi_launcher import HYDRA_HOSTFILE_VARIABLE, HYDRA_PROXY, ONE_HOST_SETTINGS, OpenMpi, last_message, preload_name
+from prl.mpi_launcher import (
+    HYDRA_HOSTFILE_VARIABLE,
+    HYDRA_PROXY,
+    ONE_HOST_SETTINGS,
+    last_message,
+    loopback_library,
+    preload_name,
+)
 from prl.process_tree import living, processes_by_session
 from prl.watchdog import GRACE_SECONDS, Watchdog, send
 
@@ -44,7 +51,7 @@ def one_host_environment(command: Sequence[str] = ()) -> dict[str, str]:
         inherited["HWLOC_PLUGINS_BLACKLIST"] = f"{excluded},hwloc_gl".lstrip(",")
     # These programs are timed, and a serial baseline on an efficiency core would inflate every speedup.
     inherited["PRL_CORES"] = inherited.get("PRL_CORES") or "fastest"
-    if library := OpenMpi().loopback_library(command):
+    if library := loopback_library(command):
         inherited["LD_PRELOAD"] = f"{inherited.get('LD_PRELOAD', '')}:{preload_name(library)}".lstrip(":")
     return inherited | ONE_HOST_SETTINGS
 

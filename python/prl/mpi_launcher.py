@@ -65,30 +65,16 @@ class OpenMpi:
 
     def on_this_host(self, ranks: int) -> list[str]:
         """The words before a command that start it as so many ranks."""
-        return [self.word(), "-n", str(ranks), *self._options()]
+        return [self.word(), "-n", str(ranks), *self.options()]
 
     def yielding(self) -> list[str]:
         """Further options, with which waiting ranks leave their cores to others."""
         return ["--mca", "mpi_yield_when_idle", "1"]
 
-    def loopback_library(self, command: Sequence[str]) -> Path | None:
-        """For a command that begins with on_this_host(), its program's library that keeps mpirun on loopback."""
-        options = self._options()
-        program_index = 3 + len(options)
-        if list(command[3:program_index]) != options:
-            return None
-        words = list(command[program_index:])
-        if words[: len(self.yielding())] == self.yielding():
-            words = words[len(self.yielding()) :]
-        if not words or not Path(words[0]).is_file():
-            return None
-        libraries = [folder / "lib/libprl_loopback.so" for folder in Path(words[0]).resolve().parents]
-        return next(filter(Path.is_file, libraries), None)
-
     def across(self, hosts: Sequence[HostRanks], command: Sequence[str]) -> list[str]:
         """The words after `env` that run the command on these hosts, with neighbouring ranks on one host."""
         # Called by its whole path, mpirun looks for Open MPI in the same place on the other hosts.
-        words = [self.path() or "mpirun", *self._options()]
+        words = [self.path() or "mpirun", *self.options()]
         for host in hosts:
             if host.hostfile is not None:
                 words += ["--hostfile", str(host.hostfile)]
@@ -99,7 +85,7 @@ class OpenMpi:
             words += [*command, ":"]
         return words[:-1]
 
-    def _options(self) -> list[str]:
+    def options(self) -> list[str]:
         # Oversubscription is always allowed: mpirun counts cores, of which there may be half as many as CPUs.
         options = ["--bind-to", "none", "--oversubscribe"]
         if os.geteuid() == 0:
@@ -122,7 +108,10 @@ class Hydra:
         return _first_word(_HYDRA, self.path())
 
     def on_this_host(self, ranks: int) -> list[str]:
-        return [self.word(), "-n", str(ranks), "-bind-to", "none"]
+        return [self.word(), "-n", str(ranks), *self.options()]
+
+    def options(self) -> list[str]:
+        return ["-bind-to", "none", "-localhost", "127.0.0.1"]
 
     def yielding(self) -> list[str]:
         return ["-genv", "MPIR_CVAR_ENABLE_HEAVY_YIELD", "1"]
@@ -135,7 +124,7 @@ class Hydra:
             # The other hosts call this one back by its name in the list.
             name = socket.gethostname() if host.name == "localhost" else host.name
             slots.append(f"{name}:{host.ranks}")
-        words += self.on_this_host(sum(host.ranks for host in hosts))
+        words += [self.word(), "-n", str(sum(host.ranks for host in hosts)), "-bind-to", "none"]
         return [*words, "-hosts", ",".join(slots), *command]
 
 
@@ -144,6 +133,21 @@ def _first_word(name: str, path: str | None) -> str:
     if path is None or path == shutil.which(name):
         return name
     return path
+
+
+def loopback_library(command: Sequence[str]) -> Path | None:
+    """For a command that begins with on_this_host(), its program's library that keeps the launcher on loopback."""
+    for launcher in (OpenMpi(), Hydra(Path())):
+        options = launcher.options()
+        if list(command[3 : 3 + len(options)]) != options:
+            continue
+        words = list(command[3 + len(options) :])
+        if words[: len(launcher.yielding())] == launcher.yielding():
+            words = words[len(launcher.yielding()) :]
+        if words and Path(words[0]).is_file():
+            libraries = [folder / "lib/libprl_loopback.so" for folder in Path(words[0]).resolve().parents]
+            return next(filter(Path.is_file, libraries), None)
+    return None
 
 
 @cache

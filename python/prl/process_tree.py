@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import glob
 import os
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
@@ -62,3 +63,13 @@ def private_bytes(process: int) -> int:
 
 def runnable_threads(process: int) -> int:
     return sum(stat.rpartition(b") ")[2].startswith(b"R") for stat in _of_threads(process, "stat"))
+
+
+def processes_with_file(path: Path) -> list[int]:
+    """The other processes that have the file open, as far as this one may see them."""
+    found = set()
+    for descriptor in glob.glob("/proc/[0-9]*/fd/*"):
+        with suppress(OSError):
+            if os.readlink(descriptor) == os.path.realpath(path):
+                found.add(int(descriptor.split("/")[2]))
+    return sorted(found - {os.getpid()})

@@ -117,8 +117,9 @@ const EnvironmentEntry& environment_for(const Policy& policy, const EvaluateOpti
   }
   for (const std::string& warning : space.check(entry->info(), "the policy")) print_warning(warning);
   if (policy.network.is_table() && policy.network.masked && !entry->info().masked) {
-    throw UsageError(fmt::format("the table was learned with action masks, and {} gives none: give --env {}", name,
-                                 trained_on(policy)));
+    throw UsageError(fmt::format("the table was learned with action masks, and {} gives none: give --env {}{}", name,
+                                 saved_word(policy.environment),
+                                 arguments_to_repeat(kEnvironmentArgument, policy.environment_arguments)));
   }
   if (!entry->info().fits(policy.network)) {
     throw UsageError(

@@ -105,11 +105,12 @@ constexpr const char* kProfileHelp =
     "Example:\n"
     "  prl profile --env py:my_env.py:MyEnv --preset fast\n";
 
-// The environment keeps its name, by which prl advise loads it into other trainers.
-Json shareable_configuration(const RunConfiguration& c) {
+// The environment keeps its name. prl advise asks for its arguments too, to load it into other trainers.
+Json shareable_configuration(const RunConfiguration& c, bool keeps_arguments) {
   const Json given = configuration_json(c);
   Json shareable = redacted_configuration(given);
   shareable["environment"] = given["environment"];
+  if (keeps_arguments) shareable["environment_arguments"] = given["environment_arguments"];
   return shareable;
 }
 
@@ -125,6 +126,7 @@ void write_profile(const std::string& text, const std::filesystem::path& file) {
 
 int run_profile(std::vector<std::string> arguments) {
   const bool takes_steps = std::erase(arguments, "--no-steps") == 0;
+  const bool keeps_arguments = std::erase(arguments, "--keep-arguments") > 0;
   const TrainRequest request = read_train_request(arguments);
   if (request.asks_for_help()) {
     fmt::print("{}", kProfileHelp);
@@ -140,7 +142,7 @@ int run_profile(std::vector<std::string> arguments) {
     const Json checked = {{"schema_version", 1},
                           {"kind", "profile"},
                           {"rounds", c.rounds},
-                          {"configuration", shareable_configuration(c)}};
+                          {"configuration", shareable_configuration(c, keeps_arguments)}};
     write_profile(text_of(checked), c.outputs.record);
     return 0;
   }
@@ -198,7 +200,7 @@ int run_profile(std::vector<std::string> arguments) {
                       {"networks", gradient_parts_of(c.rule, c.network)},
                       {"simulator", environment.info().software},
                       {"can_stagger_resets", why_not_staggered(c).empty()},
-                      {"configuration", shareable_configuration(c)},
+                      {"configuration", shareable_configuration(c, keeps_arguments)},
                       {"warnings", c.warnings},
                       {"replay_check", replayed.verdict},
                       {"replay_warning", replayed.failure},

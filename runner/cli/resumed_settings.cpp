@@ -19,7 +19,7 @@ void require_named_code(const Json& header, const Settings& typed) {
   if (!typed.has("--env") && is_python_environment(environment.get<std::string>())) {
     throw UsageError(
         fmt::format("the checkpoint is of a Python environment, which runs only when you name it: give --env {}{}",
-                    environment.dump(),
+                    saved_word(environment.get<std::string>()),
                     arguments_to_repeat(kEnvironmentArgument, stored_arguments(header, "environment_arguments"))));
   }
   const Json module = header.at("settings").value("/network", Json());
@@ -27,7 +27,7 @@ void require_named_code(const Json& header, const Settings& typed) {
           "the checkpoint is of one of prl's own networks: omit --network");
   require(module.is_null() || typed.has("--network"),
           fmt::format("the checkpoint is of a PyTorch module, which runs only when you name it: give --network {}",
-                      module.dump()));
+                      module.is_null() ? "" : saved_word(module.get<std::string>())));
 }
 
 // Whether the command lengthens a run that holds its target. With that target the run would train no further.

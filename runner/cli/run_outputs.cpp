@@ -62,10 +62,10 @@ void RunOutputs::check() const {
   const RunConfiguration& c = configuration_;
   for (const std::filesystem::path& file : {files_.policy, files_.best_policy, c.checkpoint.file}) {
     if (!std::filesystem::exists(file)) continue;
-    const std::filesystem::path previous = previous_of(file);
-    check_writable(previous);
-    if (!same_file(previous, c.initial_policy) && !same_file(previous, c.checkpoint.learner_from)) continue;
-    throw UsageError(fmt::format("{} would be replaced by {}: rename it first", previous.string(), file.string()));
+    check_writable(previous_of(file));
+    check_stays(c.initial_policy, file);
+    check_stays(c.checkpoint.learner_from, file);
+    if (file != c.checkpoint.file) check_stays(c.checkpoint.resume, file);
   }
 }
 
@@ -95,8 +95,12 @@ Policy RunOutputs::policy_of(std::span<const float> parameters) const {
 }
 
 void RunOutputs::write_policy(const std::filesystem::path& file, const Policy& policy) {
-  earlier_.before_writing(file);
-  save_policy(file, policy);
+  earlier_.write(file, [&] { save_policy(file, policy); });
+}
+
+void RunOutputs::write_whole_checkpoint(const TrainingResult& so_far, Trainer& rounds) {
+  const std::filesystem::path& file = configuration_.checkpoint.file;
+  earlier_.write(file, [&] { save_checkpoint(file, configuration_, rounds_done_, so_far, rounds, lists_); });
 }
 
 void RunOutputs::after_evaluation(const Evaluation& evaluation, std::span<const float> parameters) {
@@ -117,28 +121,22 @@ void RunOutputs::after_round(long rounds_done, const TrainingResult& so_far, Tra
   const UntimedScope saving;
   // Asynchronous learners have gone on since the round was checked.
   if (c.mode.asynchronous && !all_finite(rounds.gather_policy())) return;
-  const auto save = [&] {
-    earlier_.before_writing(c.checkpoint.file);
-    save_checkpoint(c.checkpoint.file, c, {rounds_done, so_far}, rounds);
-  };
-  if (errors_.attempt_for_now(save)) checkpoint_round_ = rounds_done;
+  if (errors_.attempt_for_now([&] { write_whole_checkpoint(so_far, rounds); })) checkpoint_round_ = rounds_done;
 }
 
 void RunOutputs::save_last_checkpoint(const TrainingResult& result, Trainer& rounds) {
   const RunConfiguration& c = configuration_;
   if (c.checkpoint.file.empty() || checkpoint_round_ == rounds_done_) return;
   if (c.checkpoint.resumed && rounds_done_ == rounds_done_before(c)) {
-    earlier_.before_writing(c.checkpoint.file);
-    c.checkpoint.resumed->copy_to(c.checkpoint.file);
+    earlier_.write(c.checkpoint.file, [&] { c.checkpoint.resumed->copy_to(c.checkpoint.file); });
   } else if (!result.learner_lost) {
-    earlier_.before_writing(c.checkpoint.file);
-    save_checkpoint(c.checkpoint.file, c, {rounds_done_, result}, rounds);
+    write_whole_checkpoint(result, rounds);
   } else if (!checkpoint_round_) {
     // A periodic checkpoint is whole, and no older than the user has allowed. Any other is worth more than parameters too.
     std::filesystem::path file = c.checkpoint.file;
     if (std::filesystem::exists(file)) file += ".parameters";
-    if (!same_file(file, c.checkpoint.resume)) earlier_.before_writing(file);
-    save_parameters_checkpoint(file, c, {rounds_done_, result});
+    if (same_file(file, c.checkpoint.resume)) earlier_.adopt(file);
+    earlier_.write(file, [&] { save_parameters_checkpoint(file, c, {rounds_done_, result}); });
     if (file == c.checkpoint.file) return;
     fmt::print(stderr, "{} stays as it was, and {} has the last good parameters\n", c.checkpoint.file.string(),
                file.string());

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "runner/cli/contention_report.hpp"
+#include "runner/io/growing_list.hpp"
 #include "runner/io/output_files.hpp"
 #include "runner/io/policy_file.hpp"
 #include "runner/io/run_record.hpp"
@@ -43,6 +44,7 @@ class RunOutputs {
   Policy policy_of(std::span<const float> parameters) const;
   void adopt_continued_files();
   void write_policy(const std::filesystem::path& file, const Policy& policy);
+  void write_whole_checkpoint(const TrainingResult& so_far, Trainer& rounds);
   void save_last_checkpoint(const TrainingResult& result, Trainer& rounds);
   // Throws std::runtime_error if a user's module has changed in a way that the saved files do not hold.
   void check_saved_module(std::span<const float> parameters);
@@ -53,6 +55,7 @@ class RunOutputs {
   std::vector<std::string> warnings_;
   OutputErrors errors_;
   EarlierFiles earlier_;
+  GrowingLists lists_;
   Json record_;
   bool record_written_ = false;
   long rounds_done_;

@@ -70,6 +70,7 @@ void check_outputs(const TabularConfiguration& c) {
   for (const std::filesystem::path& file : {c.outputs.record, c.outputs.policy, c.checkpoint.file}) {
     if (!file.empty()) check_writable(file);
   }
+  check_stays(c.checkpoint.resume, c.outputs.policy);
 }
 
 // Whether --save-policy names the policy that was saved with the resumed checkpoint.
@@ -123,8 +124,9 @@ int train_table(const TrainRequest& request) {
     };
     if (result.steps > 0 && may_write(files.policy)) {
       errors.attempt([&] {
-        if (!continues_policy(configuration)) keep_as_previous(files.policy);
-        save_policy(files.policy, greedy.of(result.values));
+        EarlierFiles earlier;
+        if (continues_policy(configuration)) earlier.adopt(files.policy);
+        earlier.write(files.policy, [&] { save_policy(files.policy, greedy.of(result.values)); });
       });
     }
     if (configuration.final_episodes > 0) final_evaluation = greedy.evaluate(result.values, EvaluationPurpose::kFinal);

@@ -467,6 +467,10 @@ void add_output_options(OptionList& options, RunConfiguration& c) {
   options.add("--stop-after", value_of(c.checkpoint.stop_after), "stop after N rounds of the planned run; 0 runs all");
   options.add("--learner-from", value_of(c.checkpoint.learner_from),
               "take parameters and optimiser from this checkpoint; with --resume, hyperparameters may then differ");
+  options
+      .add("--allow-changed-args", without_member("true|false"),
+           "with --resume, accept other values of arguments that the checkpoint holds only as digests")
+      .by_default("false");
   options.add("--save-best-policy", value_of(c.outputs.best_policy), "write the policy of the best evaluation");
   options.add("--tensorboard", without_member("DIR"), "log returns, losses and throughput").common();
   options.add("--trace", value_of(c.outputs.trace), "write a timeline of all workers").common();

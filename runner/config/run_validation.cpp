@@ -23,9 +23,6 @@ void refuse_misplaced(const OptionList& options, const ModeDescriptor& mode) {
 }
 
 void validate_counts(const RunConfiguration& c) {
-  require(!c.evaluation.stop_at_return || c.evaluation.every_rounds > 0 || c.checkpoint.resume.empty(),
-          "--stop-at-return needs evaluations, and a resumed run cannot add them: omit it, or start a new run with "
-          "--evaluate-every");
   require(
       !c.evaluation.stop_at_return || (c.evaluation.every_rounds > 0 && std::isfinite(*c.evaluation.stop_at_return)),
       "--stop-at-return needs a finite number or none, and evaluations: give --evaluate-every");

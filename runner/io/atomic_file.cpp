@@ -125,14 +125,22 @@ void write_file_atomically(const std::filesystem::path& path, std::span<const st
 
 std::filesystem::path previous_of(const std::filesystem::path& path) { return path.string() + ".previous"; }
 
-void keep_as_previous(const std::filesystem::path& path) {
-  if (!std::filesystem::exists(path)) return;
-  const std::filesystem::path previous = previous_of(path);
-  std::filesystem::remove(previous);
+void write_keeping_previous(const std::filesystem::path& path, const std::function<void()>& write) {
+  if (!std::filesystem::exists(path)) return write();
+  const std::filesystem::path kept = previous_of(path) += ".new";
+  std::filesystem::remove(kept);
   // A second name needs no room on the disk, but not every file system has hard links.
   std::error_code error;
-  std::filesystem::create_hard_link(target_of(path), previous, error);
-  if (error) std::filesystem::copy_file(path, previous);
+  std::filesystem::create_hard_link(target_of(path), kept, error);
+  try {
+    if (error) std::filesystem::copy_file(path, kept);
+    write();
+  } catch (...) {
+    std::filesystem::remove(kept, error);
+    throw;
+  }
+  std::filesystem::rename(kept, previous_of(path));
+  std::filesystem::remove(kept);  // Renaming does nothing if both are names of one file.
 }
 
 void check_writable(const std::filesystem::path& path) {

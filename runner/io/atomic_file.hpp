@@ -2,6 +2,7 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 #include <span>
 #include <string_view>
 
@@ -17,8 +18,9 @@ void write_file_atomically(const std::filesystem::path& path, std::span<const st
 // FILE.previous for FILE.
 std::filesystem::path previous_of(const std::filesystem::path& path);
 
-// If `path` exists, makes previous_of(path) hold it too, so that it outlasts the next write. Throws std::runtime_error.
-void keep_as_previous(const std::filesystem::path& path);
+// Calls `write`, which replaces `path`, and keeps the file that was there as previous_of(path). That name changes only
+// after the write has succeeded, since the run may have resumed from it. Throws std::runtime_error.
+void write_keeping_previous(const std::filesystem::path& path, const std::function<void()>& write);
 
 // Throws the same errors early, and one for what is no ordinary file: creates and removes a temporary file beside `path`.
 // For runs that take long.

@@ -4,6 +4,7 @@
 
 #include <fmt/ranges.h>
 #include <algorithm>
+#include <map>
 #include <set>
 #include <span>
 #include <string>
@@ -63,37 +64,50 @@ Json header_with_options(RunConfiguration c) {
   return header;
 }
 
-Json header_of(const RunConfiguration& c, const RunStart& reached) {
+Json header_of(const RunConfiguration& c, long rounds_done, const TrainingResult& so_far, GrowingLists& lists) {
   const EnvironmentInfo info = environment_of(c).info();
   Json header = header_with_options(c);
   header.update({{"observation_parts", info.observation_parts},
                  {"action_space", info.action_space},
-                 {"reached", fmt::format("round {}", reached.rounds_done)},
-                 {"rounds_done", reached.rounds_done},
-                 {"measured", progress_json(reached.so_far)}});
+                 {"reached", fmt::format("round {}", rounds_done)},
+                 {"rounds_done", rounds_done},
+                 {"measured", progress_json(so_far, lists)}});
   // The next restart repeats the same command.
   const bool has_own_learner = c.checkpoint.resumed && c.checkpoint.learner_from.empty();
   if (has_own_learner && c.checkpoint.resumed->ignores_tau()) header["ignores_tau"] = true;
   return header;
 }
 
-void write_with_module(const std::filesystem::path& path, const RunConfiguration& c, Json header, RunState& state) {
+void write_with_module(const std::filesystem::path& path, const RunConfiguration& c, Json header, RunState& state,
+                       const GrowingLists& lists) {
   if (c.network.module != nullptr) add_module(c.network.module->description(), header, state);
-  write_checkpoint(path, std::move(header), state);
+  write_checkpoint(path, std::move(header), state, lists);
 }
 
 // Whether a run may go on although the setting is another than the file's.
 bool may_differ(const std::string& name, CheckpointUse use, const RunConfiguration& c) {
   if (kOfParameters.contains(name)) return false;
-  if (use == CheckpointUse::kLearnerFrom) return true;
+  if (use == CheckpointUse::kLearnerFrom || name == "/solved_return") return true;
   // A run of the CPU may go on with --device cuda, which has only autograd.
   if (name == "/hyperparameters/backpropagation" && c.network.device != Device::kCpu) return true;
   return !c.checkpoint.learner_from.empty() && (name == "/seed" || name.rfind("/hyperparameters/", 0) == 0);
 }
 
-// A secret or a folder may have changed, since the file does not hold it.
-bool are_saved_arguments(const std::vector<std::string>& saved, const std::vector<std::string>& given) {
-  return !saved.empty() && std::ranges::equal(saved, given, matches_redacted);
+bool are_saved_arguments(const std::vector<std::string>& saved, const std::vector<std::string>& given,
+                         const RunConfiguration& c) {
+  const bool may_have_changed = option_value<bool>(c, "--allow-changed-args");
+  const auto is_saved = [may_have_changed](const std::string& one, const std::string& argument) {
+    if (may_have_changed || is_credential(argument)) return matches_redacted(without_digests(one), argument);
+    return one == redacted(argument) || matches_redacted(one, argument);
+  };
+  return !saved.empty() && std::ranges::equal(saved, given, is_saved);
+}
+
+// Before 0.9.0, a central on-policy learner published its parameters after each rollout, and now it does once a round.
+void count_lags_in_rounds(const RunConfiguration& c, TrainingResult& so_far) {
+  std::map<long, long> lags;
+  for (const auto& [lag, rollouts] : so_far.lags) lags[lag / c.rollouts_per_batch()] += rollouts;
+  so_far.lags = std::move(lags);
 }
 
 // Of an absolute path, a checkpoint holds only the file's name.
@@ -119,19 +133,20 @@ void add_environments(const SegmentView& segment, int environments, RunState& st
   }
 }
 
-void save_checkpoint(const std::filesystem::path& path, const RunConfiguration& c, const RunStart& reached,
-                     Trainer& rounds) {
+void save_checkpoint(const std::filesystem::path& path, const RunConfiguration& c, long rounds_done,
+                     const TrainingResult& so_far, Trainer& rounds, GrowingLists& lists) {
   RunState state;
   rounds.add_state(state);
-  write_with_module(path, c, header_of(c, reached), state);
+  write_with_module(path, c, header_of(c, rounds_done, so_far, lists), state, lists);
 }
 
 void save_parameters_checkpoint(const std::filesystem::path& path, const RunConfiguration& c, RunStart reached) {
   RunState state;
   state.add(kKeptParameters, std::span(reached.so_far.parameters));
-  Json header = header_of(c, reached);
+  GrowingLists lists;
+  Json header = header_of(c, reached.rounds_done, reached.so_far, lists);
   header["parameters_only"] = true;
-  write_with_module(path, c, header, state);
+  write_with_module(path, c, header, state, lists);
 }
 
 Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c)
@@ -153,8 +168,8 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c)
       require_text_arguments(kEnvironmentArgument, of_environment, c.environment_options.arguments);
       require_text_arguments(kNetworkArgument, of_module, c.module.arguments);
     }
-    same_arguments = are_saved_arguments(of_environment, c.environment_options.keyword_arguments());
-    same_module_arguments = are_saved_arguments(of_module, sorted_keywords(kNetworkArgument, c.module.arguments));
+    same_arguments = are_saved_arguments(of_environment, c.environment_options.keyword_arguments(), c);
+    same_module_arguments = are_saved_arguments(of_module, sorted_keywords(kNetworkArgument, c.module.arguments), c);
     // The probe was compared when the run's module was opened, so the module may have another name.
     if (c.network.module != nullptr && header.contains(Json::json_pointer("/network/probe/cases"))) same_module = true;
     parameters_only_ = header.value("parameters_only", false);
@@ -165,8 +180,14 @@ Checkpoint::Checkpoint(CheckpointUse use, const RunConfiguration& c)
     if (ignores_tau_ && (name.ends_with("/tau") || name.ends_with("/polyak_steps"))) return true;
     return (extended && name == "/steps") || (same_source && name == "/environment") || may_differ(name, use, c);
   });
-  file_->read_header([this](const Json& header) {
+  file_->read_header([&](const Json& header) {
     reached_ = {header.at("rounds_done").get<long>(), progress_from(header.at("measured"))};
+    if (c.mode.asynchronous && !header.at("options").contains("min_share")) count_lags_in_rounds(c, reached_.so_far);
+    // The search for an episode above another return begins with the resumed run.
+    const Json solved_return = c.solved_return ? Json(*c.solved_return) : Json();
+    if (header.at("settings").value("/solved_return", Json()) != solved_return) {
+      reached_.so_far.first_episode_above.reset();
+    }
   });
   environments_ = std::make_shared<EnvironmentStates>();
   if (use == CheckpointUse::kLearnerFrom) return;

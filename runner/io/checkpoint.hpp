@@ -29,9 +29,9 @@ inline constexpr const char* kKeptReturns = "returns under way";
 // Adds the states of the segment's environments, which are some of `environments`, where it keeps them.
 void add_environments(const SegmentView& segment, int environments, RunState& state);
 
-// Replaces `path`. Throws std::runtime_error.
-void save_checkpoint(const std::filesystem::path& path, const RunConfiguration& configuration, const RunStart& reached,
-                     Trainer& rounds);
+// Replaces `path`. All checkpoints of a run share its `lists`. Throws std::runtime_error.
+void save_checkpoint(const std::filesystem::path& path, const RunConfiguration& configuration, long rounds_done,
+                     const TrainingResult& so_far, Trainer& rounds, GrowingLists& lists);
 
 // The same with nothing of the learner but the result's parameters, for a run whose other state is lost.
 void save_parameters_checkpoint(const std::filesystem::path& path, const RunConfiguration& configuration,

@@ -17,6 +17,8 @@
 #include "core/numerics/digest.hpp"
 #include "runner/io/atomic_file.hpp"
 #include "runner/io/migrate.hpp"
+#include "runner/io/redaction.hpp"
+#include "runner/io/saved_arguments.hpp"
 
 namespace prl {
 namespace {
@@ -113,14 +115,23 @@ std::string value_in_words(const Json& value) { return value.is_null() ? "none" 
 
 }  // namespace
 
-void write_checkpoint(const std::filesystem::path& path, Json header, const RunState& state) {
+void write_checkpoint(const std::filesystem::path& path, Json header, const RunState& state, const GrowingLists& lists) {
   const std::vector<WrittenItem> items = items_of(state);
   header["items"] = Json::array();
   for (const WrittenItem& item : items) header["items"].push_back({item.name, item.whole, item.stored()});
-  const std::string header_text = header.dump();
-  std::vector<std::string_view> parts = {"", header_text};
+  std::string measured = header.at("measured").dump();
+  header.erase("measured");
+  std::string others = header.dump();
+  // Both objects stay open, for the lists that follow.
+  others.pop_back();
+  measured.pop_back();
+  std::vector<std::string_view> parts = {"", others, R"(,"measured":)", measured};
+  for (const auto& [key, list] : lists) parts.insert(parts.end(), {",\"", key, "\":", list.text()});
+  parts.emplace_back("}}");
+  std::size_t header_bytes = 0;
+  for (const std::string_view part : parts) header_bytes += part.size();
   for (const WrittenItem& item : items) parts.insert(parts.end(), item.parts.begin(), item.parts.end());
-  const std::string line = fmt::format("{} {} {}\n", kCheckpointFormat, header_text.size(), checksum_of(parts));
+  const std::string line = fmt::format("{} {} {}\n", kCheckpointFormat, header_bytes, checksum_of(parts));
   parts.front() = line;
   write_file_atomically(path, parts);
 }
@@ -141,7 +152,7 @@ std::string CheckpointWatch::way_to_go_on() const {
   } catch (const UsageError&) {
     return "";
   }
-  return fmt::format("; --resume {} continues after {}", path_.string(), reached);
+  return fmt::format("; --resume {} continues after {}", shell_word(path_.string()), reached);
 }
 
 CheckpointFile::CheckpointFile(const std::string& option, const std::filesystem::path& path)
@@ -226,7 +237,8 @@ void CheckpointFile::check_settings(const Json& settings,
     const Json of_file = with_whole_lists(header.at("settings"));
     const Json of_run = with_whole_lists(settings);
     for (const auto& [name, value] : of_run.items()) {
-      if (may_differ(name)) continue;
+      // Evaluations have their own environments and random numbers, so they change nothing that is learned.
+      if (name.starts_with("/evaluation/") || may_differ(name)) continue;
       // A switch, number or choice that was added after the file was written is off, 0 or none in it.
       const Json off = value.is_boolean()                     ? Json(false)
                        : value.is_number()                    ? Json(0)
@@ -234,7 +246,10 @@ void CheckpointFile::check_settings(const Json& settings,
                                                               : Json(nullptr);
       const Json there = of_file.value(name, off);
       if (there == value) continue;
-      const char* const more = name == "/steps" ? ", or more --steps than it planned" : "";
+      const char* more = name == "/steps" ? ", or more --steps than it planned" : "";
+      if (name.ends_with("_arg") && there.dump().find(kOmitted) != std::string::npos) {
+        more = ", or --allow-changed-args true if only a path or an address has changed";
+      }
       throw UsageError(
           fmt::format("{} is of another run: its {} is {}, not {}: give the options that it was written with{}", source_,
                       setting_in_words(name), value_in_words(there), value_in_words(value), more));

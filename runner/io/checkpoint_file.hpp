@@ -17,13 +17,14 @@
 
 #include "core/process/huge_page_array.hpp"
 #include "core/run_state.hpp"
+#include "runner/io/growing_list.hpp"
 #include "runner/io/run_record.hpp"
 
 namespace prl {
 
-// Replaces `path`; adds "items" to the header. Of what several pieces hold alike, the first is taken. Throws
-// std::runtime_error, and std::logic_error where an item lacks a part.
-void write_checkpoint(const std::filesystem::path& path, Json header, const RunState& state);
+// Replaces `path`; adds "items" to the header, and `lists` to its "measured". Of what several pieces hold alike, the first
+// is taken. Throws std::runtime_error, and std::logic_error where an item lacks a part.
+void write_checkpoint(const std::filesystem::path& path, Json header, const RunState& state, const GrowingLists& lists);
 
 // For a run that may end early: whether it has kept itself in `path`, which may be empty, since this was made.
 class CheckpointWatch {

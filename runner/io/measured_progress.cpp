@@ -58,12 +58,16 @@ CommunicationLedger ledger_from(const Json& json) {
   return ledger;
 }
 
+template <typename Element, typename JsonOf>
+void update_list(GrowingList& list, const std::vector<Element>& elements, const JsonOf& json_of) {
+  const auto round_of = [&](std::size_t i) { return elements[i].round; };
+  list.update(elements.size(), round_of, [&](std::size_t i) { return json_of(i).dump(); });
+}
+
 }  // namespace
 
-Json progress_json(const TrainingResult& result) {
-  Json json = {{"rounds", Json::array()},
-               {"curve", Json::array()},
-               {"lags", Json::array()},
+Json progress_json(const TrainingResult& result, GrowingLists& lists) {
+  Json json = {{"lags", Json::array()},
                {"worker_collect_seconds", result.worker_collect_seconds},
                {"communication", ledger_json(result.communication)},
                {"evaluate_seconds", result.evaluate_seconds},
@@ -76,13 +80,17 @@ Json progress_json(const TrainingResult& result) {
                {"replay", nullptr},
                {"faults", nullptr},
                {"first_episode_above", nullptr}};
-  for (const RoundSeconds& round : result.rounds) json["rounds"].push_back({round.collect, round.learn, round.overlap});
-  for (const CurvePoint& point : result.curve) json["curve"].push_back(point_json(point));
-  json["diagnostics"] = result.diagnostics.json();
+  update_list(lists["rounds"], result.curve, [&](std::size_t i) {
+    const RoundSeconds& round = result.rounds.at(i);
+    return Json{round.collect, round.learn, round.overlap};
+  });
+  update_list(lists["curve"], result.curve, [&](std::size_t i) { return point_json(result.curve[i]); });
+  const std::vector<DiagnosticsLog::Point>& logged = result.diagnostics.points();
+  update_list(lists["diagnostics"], logged, [&](std::size_t i) { return logged[i].json(); });
+  update_list(lists["divisions"], result.divisions, [&](std::size_t i) {
+    return Json{result.divisions[i].round, result.divisions[i].environments};
+  });
   json["disagreement_includes_statistics"] = result.disagreement_includes_statistics;
-  json["divisions"] = Json::array();
-  for (const Division& division : result.divisions)
-    json["divisions"].push_back({division.round, division.environments});
   for (const auto& [lag, segments] : result.lags) json["lags"].push_back({lag, segments});
   for (const LagBoundCounts& worker : result.lag_bound) {
     json["lag_bound"].push_back({worker.learned_steps, worker.dropped_steps, worker.waited_seconds});

@@ -3,6 +3,7 @@
 
 #include <exception>
 #include <filesystem>
+#include <functional>
 #include <set>
 #include <stdexcept>
 #include <string>
@@ -11,6 +12,7 @@
 
 #include "core/process/error_text.hpp"
 #include "core/process/warning.hpp"
+#include "runner/config/run_configuration.hpp"
 #include "runner/io/atomic_file.hpp"
 
 namespace prl {
@@ -22,14 +24,21 @@ inline bool same_file(const std::filesystem::path& a, const std::filesystem::pat
   return std::filesystem::equivalent(a, b, missing);
 }
 
+// Throws UsageError if the earlier `output` would take the place of `input`.
+inline void check_stays(const std::filesystem::path& input, const std::filesystem::path& output) {
+  if (!std::filesystem::exists(output) || !same_file(previous_of(output), input)) return;
+  throw UsageError(input.string() + " would be replaced by " + output.string() + ": rename it first");
+}
+
 class EarlierFiles {
  public:
   // Says that the run continues the work in `path`, and so may simply replace it.
   void adopt(const std::filesystem::path& path) { own_.insert(path); }
 
-  // Call it before each write. The first call keeps an earlier run's file as FILE.previous. Throws std::runtime_error.
-  void before_writing(const std::filesystem::path& path) {
-    if (!own_.contains(path)) keep_as_previous(path);
+  // Calls `replace`, which writes `path`. An earlier run's file is kept as FILE.previous. Throws std::runtime_error.
+  void write(const std::filesystem::path& path, const std::function<void()>& replace) {
+    if (own_.contains(path)) return replace();
+    write_keeping_previous(path, replace);
     adopt(path);
   }
 

@@ -1,5 +1,8 @@
 #include "runner/io/redaction.hpp"
 
+#include <fmt/format.h>
+#include <zlib.h>
+
 #include <algorithm>
 #include <cctype>
 #include <cstdlib>
@@ -7,7 +10,7 @@
 #include <utility>
 
 #include "parallel/transport/mpi/mpi_rank_places.hpp"
-#include "secret_names_text.hpp"
+#include "shared_arguments_text.hpp"
 
 namespace prl {
 namespace {
@@ -19,19 +22,73 @@ constexpr std::size_t kNotFound = std::string_view::npos;
 
 std::string_view leading_name(std::string_view text) { return text.substr(0, text.find_first_not_of(kNameCharacters)); }
 
-bool has_private_value(std::string_view name) {
-  constexpr std::size_t kLongestName = 100;  // std::regex recurses for each character
-  static const std::regex pattern(std::string(kSecretNamesText) + "|(^|[-_.])(host(name)?|addr(ess)?)$",
-                                  std::regex::icase);
-  return name.size() <= kLongestName && std::regex_search(name.begin(), name.end(), pattern);
+std::regex shared_pattern(const std::string& name) {
+  const std::string_view text = kSharedArgumentsText;
+  const std::size_t begin = text.find('\n' + name + ' ') + name.size() + 2;
+  return std::regex(std::string(text.substr(begin, text.find('\n', begin) - begin)));
 }
 
-// A switch or a small number, as in use_auth=true or key=2, is a setting of the task and no secret.
-bool is_plain_setting(std::string_view value) {
-  constexpr std::size_t kLongest = 5;  // std::regex recurses for each character
-  static const std::regex pattern(R"(true|false|none|null|-?\d{1,3})", std::regex::icase);
-  return value.size() <= kLongest && std::regex_match(value.begin(), value.end(), pattern);
+// std::regex recurses for each character, and no pattern needs more of them.
+constexpr std::size_t kLongestMatch = 100;
+
+bool name_matches(std::string_view name, const std::regex& pattern) {
+  std::string words;
+  bool follows_lower = false;
+  for (const unsigned char letter : name.substr(0, kLongestMatch)) {
+    if (follows_lower && std::isupper(letter) != 0) words += '_';
+    follows_lower = std::islower(letter) != 0;
+    words += static_cast<char>(std::tolower(letter));
+  }
+  return std::regex_search(words, pattern);
 }
+
+bool is_name_of_credential(std::string_view name) {
+  static const std::regex pattern = shared_pattern("credential");
+  return name_matches(name, pattern);
+}
+
+bool has_private_value(std::string_view name) {
+  static const std::regex pattern = shared_pattern("private");
+  return is_name_of_credential(name) || name_matches(name, pattern);
+}
+
+bool is_switch(std::string_view value) {
+  static const std::regex pattern = shared_pattern("switch");
+  return value.size() <= kLongestMatch && std::regex_match(value.begin(), value.end(), pattern);
+}
+
+bool is_plain(const std::string& value) {
+  static const std::regex numbers = shared_pattern("numbers");
+  if (std::regex_replace(value, numbers, "").empty()) return true;
+  static const std::regex word = shared_pattern("word");
+  return value.size() <= kLongestMatch && std::regex_match(value, word);
+}
+
+std::string digest_in_place_of(std::string_view value) {
+  const uLong checksum = crc32_z(0, reinterpret_cast<const Bytef*>(value.data()), value.size());
+  return fmt::format("{}#{:03x}", kOmitted, checksum & 0xfffU);
+}
+
+std::string_view without_spaces(std::string_view text) {
+  text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
+  return text.substr(0, text.find_last_not_of(' ') + 1);
+}
+
+// A word KEY=VALUE or --option=KEY=VALUE. Any other word has no key.
+struct SplitArgument {
+  explicit SplitArgument(std::string_view word) {
+    const std::size_t begin = word.starts_with("--") ? word.find('=') + 1 : 0;
+    const std::size_t equals = word.find('=', begin);
+    if (equals == kNotFound || word.find_first_of("/:", begin) < equals) return;
+    key = without_spaces(word.substr(begin, equals - begin));
+    start = word.substr(0, equals + 1);
+    value = without_spaces(word.substr(equals + 1));
+  }
+
+  std::string_view key;
+  std::string_view start;  // all before the value
+  std::string value;
+};
 
 // The length of the quoted text, bracketed group or bare word that `text` begins with.
 std::size_t length_of_value(std::string_view text) {
@@ -71,17 +128,12 @@ std::size_t length_of_assignment(std::string_view name, std::string_view rest) {
 // Copies text without its private parts, and collects the values that it omits.
 class Redactor {
  public:
-  // A word's value runs to its end, whatever spaces it has.
   void add_word(std::string_view word) {
     rest_ = word;
-    for (std::string_view name = leading_name(rest_); rest_.substr(name.size()).starts_with('=');
-         name = leading_name(rest_)) {
-      keep(name.size() + 1);
-      if (has_private_value(name)) return omit_value(rest_.size());
-    }
+    if (rest_.starts_with("--") && rest_.find('=') != kNotFound) keep(rest_.find('=') + 1);
     if (rest_.starts_with("py:"))
       keep(3 + leading_name(rest_.substr(3)).size());  // a module may be named like the host
-    if (rest_.starts_with('/')) omit_folder(rest_.size());
+    if (rest_.starts_with('/')) omit_folder(rest_.size(), true);
     add_text(rest_);
   }
 
@@ -116,7 +168,7 @@ class Redactor {
 
   void omit_value(std::size_t length) {
     std::string_view value = rest_.substr(0, length);
-    if (value.empty() || is_plain_setting(value)) return keep(length);
+    if (is_switch(value)) return keep(length);
     if (value.size() > 1 && kQuotes.find(value.front()) != kNotFound) value = value.substr(1, value.size() - 2);
     secrets_.emplace_back(value);
     omit(length);
@@ -128,11 +180,13 @@ class Redactor {
   }
 
   // The file's name stays, unless it is the user's name.
-  void omit_folder(std::size_t length) {
+  void omit_folder(std::size_t length, bool with_digest = false) {
     std::string_view path = rest_.substr(0, length);
     while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
     const char* const home = std::getenv("HOME");
-    omit(home != nullptr && path == home ? path.size() : path.rfind('/'));
+    const std::string_view folder = home != nullptr && path == home ? path : path.substr(0, path.rfind('/'));
+    result_ += with_digest ? digest_in_place_of(folder) : kOmitted;
+    rest_.remove_prefix(folder.size());
   }
 
   // A password may hold slashes, so the host begins after the last @.
@@ -169,9 +223,34 @@ class Redactor {
   std::vector<std::string> secrets_;
 };
 
+bool stays(const SplitArgument& argument) {
+  if (has_private_value(argument.key)) return is_switch(argument.value);
+  if (!is_plain(argument.value)) return false;
+  Redactor redactor;  // This machine's name is a plain word too.
+  redactor.add_text(argument.value);
+  return redactor.result() == argument.value;
+}
+
+// The omitted value, and then those of its parts that a message may quote by themselves.
+std::vector<std::string> private_texts(const std::string& value) {
+  Redactor redactor;
+  redactor.add_text(value);
+  std::vector<std::string> texts = redactor.secrets();
+  texts.insert(texts.begin(), value);
+  for (std::string_view rest = value; !rest.empty();) {
+    const std::string part(leading_name(rest));
+    if (!is_plain(part)) texts.push_back(part);
+    rest.remove_prefix(std::max<std::size_t>(part.size(), 1));
+  }
+  return texts;
+}
+
 }  // namespace
 
 std::string redacted(std::string_view word) {
+  if (const SplitArgument argument(word); !argument.key.empty()) {
+    return stays(argument) ? std::string(word) : std::string(argument.start) + digest_in_place_of(argument.value);
+  }
   Redactor redactor;
   redactor.add_word(word);
   return redactor.result();
@@ -186,18 +265,28 @@ std::vector<std::string> redacted(const std::vector<std::string>& words) {
 
 std::string redacted_text(std::string_view text, const std::vector<std::string>& words) {
   constexpr std::size_t kShortestSecret = 4;  // shorter values occur in any text
-  Redactor of_words;
-  for (const std::string& word : words) of_words.add_word(word);
   std::string rest(text);
-  for (const std::string& secret : of_words.secrets()) {
-    if (secret.size() < kShortestSecret) continue;
-    for (std::size_t at = rest.find(secret); at != kNotFound; at = rest.find(secret, at + kOmitted.size())) {
-      rest.replace(at, secret.size(), kOmitted);
+  for (const std::string& word : words) {
+    const SplitArgument argument(word);
+    if (argument.key.empty() || stays(argument)) continue;
+    for (const std::string& secret : private_texts(argument.value)) {
+      if (secret.size() < kShortestSecret) continue;
+      const std::string shown = is_credential(word) ? std::string(kOmitted) : digest_in_place_of(secret);
+      for (std::size_t at = rest.find(secret); at != kNotFound; at = rest.find(secret, at + shown.size())) {
+        rest.replace(at, secret.size(), shown);
+      }
     }
   }
   Redactor redactor;
   redactor.add_text(rest);
   return redactor.result();
+}
+
+bool is_credential(std::string_view argument) { return is_name_of_credential(SplitArgument(argument).key); }
+
+std::string without_digests(const std::string& saved) {
+  const std::string omitted(kOmitted);
+  return std::regex_replace(saved, std::regex(omitted + "#[0-9a-f]{3}"), omitted);
 }
 
 bool matches_redacted(std::string_view saved, std::string_view given) {

@@ -251,7 +251,7 @@ Json final_evaluation_json(const Evaluation& evaluation, EvaluationAction action
 }
 
 Json record_header(const std::string& command, Json configuration, const Machine& machine) {
-  return {{"schema_version", kSchemaVersion},
+  return {{"schema_version", kTrainRecordVersion},
           {"kind", "train"},
           {"command", command},
           {"configuration", redacted_configuration(std::move(configuration))},

@@ -1,5 +1,5 @@
 // The run record: one JSON document with everything about a run, so that tables and plots are made from records alone.
-// The schema is docs/run-record.schema.json; kSchemaVersion changes with its meaning.
+// The schema is docs/run-record.schema.json; a version changes with its meaning.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -13,6 +13,8 @@
 namespace prl {
 
 inline constexpr int kSchemaVersion = 1;
+// Of `prl train`. Version 1 may count the lags of asynchronous on-policy runs in rollouts, and version 2 counts rounds.
+inline constexpr int kTrainRecordVersion = 2;
 
 // What a file of a record holds. Bytes of file names that are no UTF-8 are replaced: JSON has none.
 inline std::string text_of(const Json& record) {

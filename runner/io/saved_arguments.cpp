@@ -47,14 +47,16 @@ std::string shell_word(const std::string& word) {
   return quoted + "'";
 }
 
+std::string saved_word(std::string word) {
+  std::ranges::replace_if(
+      word, [](unsigned char character) { return character < ' '; }, '?');
+  return shell_word(word);
+}
+
 std::string arguments_to_repeat(const char* option, const std::vector<std::string>& saved) {
   std::string words;
-  for (std::string argument : saved) {
-    if (!has_text(argument)) continue;
-    // A file may hold a terminal's control characters.
-    std::ranges::replace_if(
-        argument, [](unsigned char character) { return character < ' '; }, '?');
-    words += fmt::format(" {} {}", option, shell_word(argument));
+  for (const std::string& argument : saved) {
+    if (has_text(argument)) words += fmt::format(" {} {}", option, saved_word(argument));
   }
   return words;
 }

@@ -25,4 +25,7 @@ bool is_saved_callable(const std::string& saved, const std::string& given);
 // Quotes a word for a shell, since an argument of an environment may hold any character.
 std::string shell_word(const std::string& word);
 
+// The same for a word from a file, without the control characters that a terminal would obey.
+std::string saved_word(std::string word);
+
 }  // namespace prl

@@ -103,7 +103,7 @@ void prepare_to_start_ranks() {
   // Spawned actors share the cores of the learner's host, also in a batch job.
   ignore_allocation();
   // Separate jobs talk over TCP. A launcher of the user's may have other hosts for them.
-  const bool stays_on_this_host = launched_ranks() == 0 && launcher_stays_on_this_host();
+  const bool stays_on_this_host = launched_ranks() == 0 && keeps_launcher_on_loopback();
   if (stays_on_this_host || has_only_loopback()) choose_loopback();
 }
 

@@ -13,18 +13,22 @@
 #include <fstream>
 #include <initializer_list>
 #include <iterator>
+#include <set>
 #include <sstream>
 #include <string>
 #include <string_view>
 #include <system_error>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "core/process/subprocess.hpp"
 #include "parallel/host/display_search.hpp"
 #include "parallel/transport/mpi/mpi_c.hpp"
 #include "parallel/transport/mpi/mpi_loopback.hpp"
+#include "parallel/transport/mpi/mpi_rank_places.hpp"
 #include "parallel/transport/mpi/mpich_memory.hpp"
+#include "runner/config/validation_parts.hpp"
 #include "runner/launch/mpi_launch.hpp"
 #include "runner/launch/slurm_job.hpp"
 
@@ -58,11 +62,11 @@ std::vector<std::string> prepare_open_mpi() {
                                  mpirun.passed_over.string()));
   }
   shelter_mpi_daemons();
-  // If Slurm's name for the node is not the host's, mpirun would take it for another host and start a daemon there.
-  if (is_on_only_node_of_job()) ignore_allocation();
-  if (launcher_stays_on_this_host()) {
+  if (keeps_launcher_on_loopback()) {
     preload_loopback_library();
     set_one_host_defaults(open_mpi_major());
+    // This launcher binds each interface by its own address, and earlier ones refuse the setting.
+    if (open_mpi_major() >= 6) ::setenv("PRTE_MCA_prte_if_include", "lo", 0);
   }
   // A whole path makes mpirun expect Open MPI in the same place on other hosts, so it is only given where it is needed.
   const std::string command = mpirun.passed_over.empty() ? "mpirun" : mpirun.path.string();
@@ -80,8 +84,14 @@ std::vector<std::string> prepare_hydra(int ranks) {
   }
   for (const std::filesystem::path& folder : folders) {
     const std::filesystem::path hydra = folder / "mpiexec.hydra";
+    if (::access(hydra.c_str(), X_OK) != 0) continue;
     // Only the exit codes tell a signal from an exit status (mpirun_process.hpp).
-    if (::access(hydra.c_str(), X_OK) == 0) return {hydra.string(), "-bind-to", "none", "-print-all-exitcodes"};
+    std::vector<std::string> words = {hydra.string(), "-bind-to", "none", "-print-all-exitcodes"};
+    if (keeps_launcher_on_loopback()) {
+      preload_loopback_library();
+      words.insert(words.end(), {"-launcher", "fork", "-localhost", "127.0.0.1"});
+    }
+    return words;
   }
   throw UsageError(fmt::format(
       "mpiexec.hydra is not on the PATH: install it (Debian: mpich), or start prl by your launcher with {} ranks",
@@ -127,26 +137,25 @@ std::vector<std::string> entries_of(const std::filesystem::path& path) {
   return entries;
 }
 
-// The configuration folder of the mpirun that prl starts, or an empty path. Asking ompi_info or the library would load
-// the very components that take so long.
-std::filesystem::path mpi_configuration_folder() {
-  const std::filesystem::path mpirun = choose_mpirun().path;
-  if (mpirun.empty()) return {};
+// Where the mpirun that prl starts may keep its configuration. Asking ompi_info or the library would load the very
+// components that take so long.
+std::vector<std::filesystem::path> mpi_configuration_folders() {
+  std::vector<std::filesystem::path> folders;
+  // These variables relocate an installation.
+  for (const auto& [name, below] : {std::pair{"OPAL_SYSCONFDIR", ""}, {"PRTE_SYSCONFDIR", ""}, {"OPAL_PREFIX", "etc"},
+                                    {"PRTE_PREFIX", "etc"}}) {
+    if (const char* const folder = std::getenv(name)) folders.push_back(std::filesystem::path(folder) / below);
+  }
   std::error_code ignored;
-  const std::filesystem::path prefix = std::filesystem::canonical(mpirun, ignored).parent_path().parent_path();
-  const std::filesystem::path configuration = prefix == "/usr" ? "/etc/openmpi" : prefix / "etc";
-  return std::filesystem::exists(configuration / "openmpi-mca-params.conf", ignored) ? configuration : "";
-}
-
-// Whether a parameter, as NAME=VALUE, may name other hosts, by itself or through further settings.
-bool may_name_hosts(std::string_view parameter) {
-  const std::size_t equals = parameter.find('=');
-  // Files may also hold options of mpirun.
-  if (equals == std::string::npos || parameter.starts_with('-')) return true;
-  const std::string_view name = parameter.substr(0, equals);
-  const std::string_view value = parameter.substr(equals + 1);
-  if (contains_any(name, {"hostfile", "dash_host", "rankfile", "rank_file"})) return value != "none";
-  return contains_any(name, {"param_file", "file_prefix"});
+  const std::filesystem::path mpirun = std::filesystem::canonical(choose_mpirun().path, ignored);
+  const std::filesystem::path etc = mpirun.parent_path().parent_path() / "etc";
+  // Distributions package the launcher of Open MPI 5 separately, and Fedora has /etc/openmpi-ARCH.
+  folders.insert(folders.end(), {etc, etc / "../prte", etc / "../prrte"});
+  if (!starts_with_any(mpirun.native(), {"/usr/bin/", "/usr/lib"})) return folders;
+  for (const auto& entry : std::filesystem::directory_iterator("/etc", ignored)) {
+    if (starts_with_any(entry.path().filename().native(), {"openmpi", "prte", "prrte"})) folders.push_back(entry);
+  }
+  return folders;
 }
 
 // Whether a parameter allows shared memory through the ob1 layer.
@@ -168,28 +177,93 @@ bool has_variable(std::initializer_list<std::string_view> starts) {
                              [starts](const auto& variable) { return starts_with_any(variable, starts); });
 }
 
-std::vector<std::filesystem::path> open_mpi_parameter_files(const std::filesystem::path& system) {
-  const std::filesystem::path home = variable_or_empty("HOME");
-  return {home / ".openmpi/mca-params.conf", home / ".prte/mca-params.conf", system / "openmpi-mca-params.conf",
-          system / "openmpi-mca-params-override.conf"};
-}
-
-// Distributions package the launcher of Open MPI 5 separately.
-std::vector<std::filesystem::path> folders_of_prte(const std::filesystem::path& system) {
-  return {system, system / "../prte", system / "../prrte"};
-}
-
 // The parameters of the environment and of all files, as NAME=VALUE.
-std::vector<std::string> given_parameters(const std::filesystem::path& system) {
+std::vector<std::string> given_parameters() {
   std::vector<std::string> parameters;
   for (const std::string& variable : own_variables()) {
     if (!starts_with_any(variable, {"OMPI_MCA_", "PRTE_MCA_"})) continue;
     parameters.push_back(variable.substr(std::string_view("OMPI_MCA_").size()));
   }
-  std::vector<std::filesystem::path> files = open_mpi_parameter_files(system);
-  for (const std::filesystem::path& folder : folders_of_prte(system)) files.push_back(folder / "prte-mca-params.conf");
+  const std::filesystem::path home = variable_or_empty("HOME");
+  std::vector<std::filesystem::path> files = {home / ".openmpi/mca-params.conf", home / ".prte/mca-params.conf"};
+  for (const std::filesystem::path& folder : mpi_configuration_folders()) {
+    for (const char* name : {"openmpi-mca-params.conf", "openmpi-mca-params-override.conf", "prte-mca-params.conf"}) {
+      files.push_back(folder / name);
+    }
+  }
   for (const std::filesystem::path& file : files) std::ranges::move(entries_of(file), std::back_inserter(parameters));
   return parameters;
+}
+
+// The hosts on which a launcher will start ranks.
+struct LauncherHosts {
+  std::set<std::string> names;
+  std::string unknown_because;  // a setting that may name further hosts
+
+  // Each line begins with a host's name, which its slots may follow.
+  void add_lines(std::istream& lines, char end_of_line = '\n') {
+    for (std::string line; std::getline(lines, line, end_of_line);) {
+      std::string name;
+      std::istringstream(line.substr(0, line.find_first_of("#:"))) >> name;
+      if (!name.empty()) names.insert(name);
+    }
+  }
+
+  void add_file(const std::string& path) {
+    std::ifstream file(path);
+    if (!file) unknown_because = "the hostfile " + path;
+    add_lines(file);
+  }
+
+  bool has_other() const {
+    const auto without_domain = [](const std::string& name) { return name.substr(0, name.find('.')); };
+    const std::set<std::string> own = {"localhost", "127", without_domain(current_place().host.data())};
+    return !std::ranges::all_of(names, [&](const std::string& name) { return own.contains(without_domain(name)); });
+  }
+};
+
+// A job of one node is hidden from the launcher, which may take the batch system's name for it for another host.
+bool batch_job_has_other_nodes(LauncherHosts& hosts) {
+  if (has_variable({"FLUX_"})) hosts.unknown_because = "the Flux job";
+  const bool is_hidden = launches_with_hydra() ? variable_or_empty("HYDRA_RMK") == "user"
+                                               : variable_or_empty("OMPI_MCA_ras") == kNoBatchSystems;
+  if (is_hidden || !has_variable({"SLURM_JOB", "PBS_JOBID", "LSB_JOBID", "PE_HOSTFILE"})) return false;
+  LauncherHosts nodes;
+  for (const char* name : {"PBS_NODEFILE", "LSB_DJOB_HOSTFILE", "PE_HOSTFILE"}) {
+    if (const char* const file = std::getenv(name)) nodes.add_file(file);
+  }
+  if (has_variable({"SLURM_JOB"}) ? !is_on_only_node_of_job() : nodes.names.size() > 1) return true;
+  if (!has_variable({"SLURM_JOB"}) && nodes.names.empty()) hosts.unknown_because = "the batch job";
+  ignore_allocation();
+  return false;
+}
+
+void add_hosts_of_open_mpi(LauncherHosts& hosts) {
+  bool has_default_hostfile = true;
+  for (const std::string& parameter : given_parameters()) {
+    const std::size_t equals = parameter.find('=');
+    const std::string name = parameter.substr(0, equals);
+    const std::string value = parameter.substr(equals + 1);
+    if (name.ends_with("default_hostfile")) has_default_hostfile = false;
+    if (value == "none") continue;
+    // Files may also hold options of mpirun.
+    const bool is_option = equals == std::string::npos || parameter.starts_with('-');
+    if (is_option || contains_any(name, {"rankfile", "rank_file", "param_file", "file_prefix"})) {
+      hosts.unknown_because = "Open MPI's setting " + name;
+    } else if (name.ends_with("hostfile")) {
+      hosts.add_file(value);
+    } else if (name.ends_with("dash_host")) {
+      std::istringstream list(value);
+      hosts.add_lines(list, ',');
+    }
+  }
+  if (!has_default_hostfile) return;
+  for (const std::filesystem::path& folder : mpi_configuration_folders()) {
+    for (const char* name : {"openmpi-default-hostfile", "prte-default-hostfile"}) {
+      std::ifstream file(folder / name);
+      hosts.add_lines(file);
+    }
+  }
 }
 
 // hwloc would read every PCI device, and its plugins would look for GPUs and displays. CPUs and caches are still found.
@@ -256,24 +330,33 @@ void ignore_allocation() {
   ::setenv("OMPI_MCA_plm", "^slurm,tm,lsf", 0);
   ::setenv("PRTE_MCA_ras", "^slurm,pbs,lsf,gridengine", 0);
   ::setenv("PRTE_MCA_plm", "^slurm,tm,lsf", 0);
+  ::setenv("HYDRA_RMK", "user", 0);
 }
 
-bool launcher_stays_on_this_host() {
-  const bool in_batch_job = has_variable({"SLURM_JOB", "PBS_JOBID", "LSB_JOBID", "PE_HOSTFILE"});
-  const bool ignores_allocation = variable_or_empty("OMPI_MCA_ras") == kNoBatchSystems;
-  if (in_batch_job && !ignores_allocation) return false;
-  if (has_variable({"FLUX_", "OPAL_PREFIX", "OPAL_SYSCONFDIR", "PRTE_PREFIX"})) return false;
-  const std::filesystem::path system = mpi_configuration_folder();
-  if (system.empty() || !entries_of(system / "openmpi-default-hostfile").empty()) return false;
-  for (const std::filesystem::path& folder : folders_of_prte(system)) {
-    if (!entries_of(folder / "prte-default-hostfile").empty()) return false;
+bool keeps_launcher_on_loopback() {
+  LauncherHosts hosts;
+  if (batch_job_has_other_nodes(hosts) || variable_or_empty("PRL_OPEN_PORTS") == "1") return false;
+  if (!launches_with_hydra()) {
+    add_hosts_of_open_mpi(hosts);
+  } else if (const char* const file = std::getenv("HYDRA_HOST_FILE")) {
+    hosts.add_file(file);
   }
-  return std::ranges::none_of(given_parameters(system), may_name_hosts);
+  if (hosts.has_other()) return false;
+  const char* const allowing = "set PRL_OPEN_PORTS=1 to let MPI listen on all interfaces, without authentication";
+  require(hosts.unknown_because.empty(),
+          fmt::format("prl cannot tell whether {} names other hosts: remove it, or {}", hosts.unknown_because, allowing));
+  require(has_loopback_library(),
+          fmt::format("lib/libprl_loopback.so is missing beside the program: copy it there, or {}", allowing));
+  return true;
 }
 
 void set_one_host_defaults(int open_mpi_major) {
   if (has_variable({"UCX_", "PSM_", "PSM2_", "FI_"})) return;
-  const std::vector<std::string> parameters = given_parameters(mpi_configuration_folder());
+  const auto has_parameters = [](const std::filesystem::path& folder) {
+    return ::access((folder / "openmpi-mca-params.conf").c_str(), F_OK) == 0;
+  };
+  if (std::ranges::none_of(mpi_configuration_folders(), has_parameters)) return;  // They may choose a transport.
+  const std::vector<std::string> parameters = given_parameters();
   if (!std::ranges::all_of(parameters, parameter_allows_defaults)) return;
   ::setenv("OMPI_MCA_pml", "ob1", 0);
   const std::string shared_memory = open_mpi_major < 5 ? "vader" : "sm";

@@ -25,15 +25,14 @@ std::vector<std::string> prepare_launcher(int ranks);
 // A rank that fails before it has started MPI calls this just before it exits with `status`, so that the job ends too.
 void end_job_before_mpi(int status);
 
-// Hides a batch job's nodes from the launchers of Open MPI that this process starts, unless the user has chosen otherwise.
+// Hides a batch job's nodes from the launchers that this process starts, unless the user has chosen otherwise.
 void ignore_allocation();
 
+// Whether a launcher that this process starts is to listen on loopback alone: it has no other hosts, and PRL_OPEN_PORTS is
+// not 1. Throws UsageError if its hosts are unknown, or if it cannot be confined.
+bool keeps_launcher_on_loopback();
+
 // Open MPI spends most of its start on looking for network cards and other devices, which ranks of one host do not use.
-
-// Whether a launcher of Open MPI that this process starts is known to keep all ranks on this host. That is unknown if its
-// parameter files cannot be found.
-bool launcher_stays_on_this_host();
-
 // Sets variables that leave out those searches and speed up messages in shared memory, for an mpirun that stays on this
 // host. Sets none that the user has set, and none at all if the environment or a parameter file chooses or tunes a transport.
 // With those defaults, an mpirun of Open MPI 4 also gets a session folder of its own.

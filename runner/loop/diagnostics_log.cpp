@@ -38,16 +38,18 @@ void DiagnosticsLog::add(long round, long steps, const Diagnostics& diagnostics)
   if (diagnostics.policy_loss || diagnostics.value_loss) points_.push_back({round, steps, diagnostics});
 }
 
+nlohmann::ordered_json DiagnosticsLog::Point::json() const {
+  nlohmann::ordered_json entry = {{"round", round}, {"steps", steps}};
+  for (const auto& [name, field] : kFields) {
+    const std::optional<double> value = diagnostics.*field;
+    if (value && std::isfinite(*value)) entry[name] = six_digits(*value);
+  }
+  return entry;
+}
+
 nlohmann::ordered_json DiagnosticsLog::json() const {
   auto json = nlohmann::ordered_json::array();
-  for (const Point& point : points_) {
-    nlohmann::ordered_json entry = {{"round", point.round}, {"steps", point.steps}};
-    for (const auto& [name, field] : kFields) {
-      const std::optional<double> value = point.diagnostics.*field;
-      if (value && std::isfinite(*value)) entry[name] = six_digits(*value);
-    }
-    json.push_back(std::move(entry));
-  }
+  for (const Point& point : points_) json.push_back(point.json());
   return json;
 }
 

@@ -13,6 +13,14 @@ class DiagnosticsLog {
   // A run of more rounds than this logs evenly spaced rounds, and its last one.
   static constexpr long kMostPoints = 500;
 
+  struct Point {
+    long round = 0;
+    long steps = 0;
+    Diagnostics diagnostics;
+
+    nlohmann::ordered_json json() const;
+  };
+
   DiagnosticsLog() = default;
   explicit DiagnosticsLog(const nlohmann::ordered_json& json);
 
@@ -22,15 +30,10 @@ class DiagnosticsLog {
   // Rounds without an update are left out.
   void add(long round, long steps, const Diagnostics& diagnostics);
 
+  const std::vector<Point>& points() const { return points_; }
   nlohmann::ordered_json json() const;
 
  private:
-  struct Point {
-    long round = 0;
-    long steps = 0;
-    Diagnostics diagnostics;
-  };
-
   std::vector<Point> points_;
 };
 

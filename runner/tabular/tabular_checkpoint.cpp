@@ -21,16 +21,24 @@ Json table_header(TabularConfiguration c) {
   return header;
 }
 
-Json measured_json(const TabularResult& result) {
-  Json json = {
-      {"curve", Json::array()},    {"look_seconds", result.look_seconds}, {"total_seconds", result.total_seconds},
-      {"updates", result.updates}, {"received", result.received},         {"server_bytes", result.server_bytes}};
-  for (const TabularPoint& point : result.curve) {
+Json measured_json(const TabularResult& result, GrowingLists& lists) {
+  const std::vector<TabularPoint>& curve = result.curve;
+  const auto look_of = [&](std::size_t i) { return curve[i].look; };
+  lists["curve"].update(curve.size(), look_of, [&](std::size_t i) {
+    const TabularPoint& point = curve[i];
     const Json disagreement = point.disagreement ? Json(*point.disagreement) : Json(nullptr);
-    json["curve"].push_back({point.steps, point.seconds, point.error, disagreement, point.look});
-    if (point.greedy_return) json["greedy_returns"][std::to_string(point.look)] = *point.greedy_return;
-  }
-  return json;
+    return Json{point.steps, point.seconds, point.error, disagreement, point.look}.dump();
+  });
+  const auto return_of = [&](std::size_t i) {
+    const TabularPoint& point = curve[i];
+    return point.greedy_return ? fmt::format(R"("{}":{})", point.look, Json(*point.greedy_return).dump()) : "";
+  };
+  lists["greedy_returns"].update(curve.size(), look_of, return_of, "{}");
+  return {{"look_seconds", result.look_seconds},
+          {"total_seconds", result.total_seconds},
+          {"updates", result.updates},
+          {"received", result.received},
+          {"server_bytes", result.server_bytes}};
 }
 
 TabularResult measured_from(const Json& json) {
@@ -63,26 +71,22 @@ std::vector<T> copy_of_cells(std::span<const T> cells) {
   return copy;
 }
 
-void keep_earlier_checkpoint(const TabularParts& parts) {
-  const TabularCheckpointSetting& setting = parts.configuration.checkpoint;
-  if (same_file(setting.resume, setting.file)) parts.result.earlier_files.adopt(setting.file);
-  parts.result.earlier_files.before_writing(setting.file);
-}
-
 void write_after(const TabularParts& parts, std::uint64_t steps, double seconds, const RunState& state) {
   const TabularConfiguration& c = parts.configuration;
-  Json measured = measured_json(parts.result);
+  GrowingLists& lists = parts.result.checkpoint_lists;
+  Json measured = measured_json(parts.result, lists);
   if (c.stop_at_return) measured["evaluations_at_target"] = parts.result.evaluations_at_target;
   measured.update({{"steps", steps}, {"seconds", seconds}});
   // A signal brings an evaluation that the uncut run does not have, so that one must not end the run.
   measured["reached"] = parts.result.reached && !parts.stop.load();
   const std::vector<double> values = copy_of_cells<double>(parts.storage.q);
   const std::vector<float> policy(values.begin(), values.end());
-  keep_earlier_checkpoint(parts);
   Json header = table_header(c);
   header.update(
       {{"reached", fmt::format("{} steps", steps)}, {"policy_checksum", digest_of(policy)}, {"measured", measured}});
-  write_checkpoint(c.checkpoint.file, header, state);
+  EarlierFiles& earlier = parts.result.earlier_files;
+  if (same_file(c.checkpoint.resume, c.checkpoint.file)) earlier.adopt(c.checkpoint.file);
+  earlier.write(c.checkpoint.file, [&] { write_checkpoint(c.checkpoint.file, header, state, lists); });
 }
 
 void save_shared_table(const TabularParts& parts, const std::function<void(RunState& state)>& add_more,
@@ -150,8 +154,7 @@ void save_last_checkpoint(const TabularParts& parts, const RunState& state) {
   if (in_vain && (!setting.resumed || std::filesystem::exists(setting.file))) return;
   if (setting.resumed && setting.resumed->reached().reached) {
     parts.result.output_errors.attempt([&] {
-      keep_earlier_checkpoint(parts);
-      setting.resumed->copy_to(setting.file);
+          setting.resumed->copy_to(setting.file);
     });
     return;
   }

@@ -12,6 +12,7 @@
 #include "parallel/tabular/merge_lags.hpp"
 #include "parallel/transport/fault_counts.hpp"
 #include "runner/config/tabular_configuration.hpp"
+#include "runner/io/growing_list.hpp"
 #include "runner/io/output_files.hpp"
 
 namespace prl {
@@ -59,6 +60,7 @@ struct TabularResult {
   bool reached = false;               // --stop-at-error or --stop-at-return
   bool interrupted = false;
   EarlierFiles earlier_files;
+  GrowingLists checkpoint_lists;
   OutputErrors output_errors = {};
   std::vector<double> values = {};  // the final table
   int evaluations_at_target = 0;    // how many of the last ones in a row reached --stop-at-return

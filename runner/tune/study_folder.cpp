@@ -35,9 +35,9 @@ void make_folder(const fs::path& folder) {
   }
 }
 
-void check_same_plan(const fs::path& folder, const Json& there, const Json& plan) {
+void check_same_plan(const fs::path& folder, const Json& there, const Json& plan, const Json& shared) {
   for (const auto& [key, value] : plan.items()) {
-    if (there.contains(key) && there.at(key) == value) continue;
+    if (there.contains(key) && there.at(key) == shared.at(key)) continue;
     if (key == "study" && matches_redacted(migrated_study(there.value(key, "")), migrated_study(value))) continue;
     throw UsageError(
         fmt::format("--resume: {} has a study with another {}; give what it was begun with, or another "
@@ -113,7 +113,8 @@ bool is_named_like_a_trial(const std::string& name) {
 
 }  // namespace
 
-StudyFolder::StudyFolder(const fs::path& folder, const Json& plan, bool resume) : folder_(folder) {
+StudyFolder::StudyFolder(const fs::path& folder, const Json& plan, bool resume, const std::vector<std::string>& words)
+    : folder_(folder) {
   const fs::path plan_file = folder / "plan.json";
   const bool there = fs::exists(plan_file);
   if (there && !read_json(plan_file).contains("search")) refuse_users_file(plan_file);
@@ -124,16 +125,16 @@ StudyFolder::StudyFolder(const fs::path& folder, const Json& plan, bool resume) 
     throw UsageError(fmt::format("--resume: {} has no study to resume; omit --resume to begin one", folder.string()));
   }
   make_folder(folder / "trials");
+  Json shared = plan;
+  if (plan.contains("study")) shared["study"] = redacted_text(plan.at("study").get<std::string>(), words);
   if (there) {
-    check_same_plan(folder, read_json(plan_file), plan);
+    check_same_plan(folder, read_json(plan_file), plan, shared);
   } else {
     if (fs::exists(folder / "study.json")) refuse_users_file(folder / "study.json");
     for (const auto& entry : fs::directory_iterator(folder / "trials")) {
       const fs::path& path = entry.path();
       if (path.extension() == ".checkpoint" || is_named_like_a_trial(path.filename().string())) refuse_users_file(path);
     }
-    Json shared = plan;
-    if (plan.contains("study")) shared["study"] = redacted_text(plan.at("study").get<std::string>());
     write_file_atomically(plan_file, text_of(shared));
   }
 }

@@ -38,7 +38,8 @@ class StudyFolder {
  public:
   // Makes the folder, or takes a study in it up again. Throws UsageError if there is one and `resume` is not asked for,
   // if there is none and it is, or if it is another one than `plan` says; std::runtime_error where it cannot be written.
-  StudyFolder(const std::filesystem::path& folder, const Json& plan, bool resume);
+  StudyFolder(const std::filesystem::path& folder, const Json& plan, bool resume,
+              const std::vector<std::string>& words = {});  // the options that the plan may quote
 
   // Files of a trial's run.
   std::filesystem::path record_of(const Trial& trial) const { return file_of(trial, ".record.json"); }

@@ -136,7 +136,11 @@ void check_for_threads(const Study& study) {
 
 int run_on(TrialPlace& place, const Study& study, const TuneOptions& options,
            const std::vector<std::string>& arguments) {
-  const StudyFolder folder(options.output, plan_json(study), options.resume);
+  std::vector<std::string> words = study.train;
+  for (const Dimension& dimension : study.plan.space) {
+    words.insert(words.end(), dimension.values.begin(), dimension.values.end());
+  }
+  const StudyFolder folder(options.output, plan_json(study), options.resume, words);
   StudyProgress progress(options.progress);
   const StudyOutcome outcome = run_study(
       study, folder, place, stop_requested(),

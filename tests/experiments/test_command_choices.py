@@ -338,3 +338,17 @@ def test_a_file_that_a_process_of_the_run_holds_open_is_its_own(tmp_path, monkey
         with subprocess.Popen(["cat"], stdin=subprocess.PIPE, stdout=log):
             launch._sample_files()
     _check_writer(Reports(file=name), launch)
+
+
+def test_a_factor_is_not_applied_to_a_log_that_the_return_tag_has_chosen_instead(tmp_path):
+    write(tmp_path / "steps.csv", "step,return\n" + "".join(f"{n}000,{n}\n" for n in ITERATIONS))
+    write(tmp_path / "epochs.csv", "step,mine\n" + "".join(f"{n},{n}\n" for n in ITERATIONS))
+
+    def chosen(factor, log_file=""):
+        files = ProgressFiles(tmp_path, LAUNCH, log_file)
+        return best_source(Reports(), [partial(files.read, "", 13, False)], "mine", factor=factor).file
+
+    with pytest.raises(ValueError, match="--log-file") as error:
+        chosen(1)
+    assert_asks(error, "steps.csv", "epochs.csv")
+    assert chosen(1000) == chosen(1, "epochs.csv") == "epochs.csv"

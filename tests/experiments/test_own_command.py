@@ -93,7 +93,8 @@ def test_the_folder_has_no_secret_or_path_and_still_resumes(call, tmp_path, monk
     assert call(commands[0], commands[1].replace("hunter2", "hunter4")) == 2
     assert call("--study", "out/study.toml") == 2
     for number in "123":
-        monkeypatch.setenv(f"VALUE_{number}", f"hunter{number}")
+        monkeypatch.setenv(f"PRL_VALUE_{number}", f"hunter{number}")
+    monkeypatch.setenv("PRL_VALUE_DATA", f"{tmp_path}/data")
     assert call("--study", "out/study.toml") == 0
     assert len(list(Path("out").glob("runs/*.stdout"))) == 2
 

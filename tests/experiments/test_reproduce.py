@@ -249,7 +249,7 @@ def test_ctrl_c_ends_it_and_all_that_it_started(hanging: subprocess.Popen[str], 
 def test_two_at_once_are_refused(hanging: subprocess.Popen[str], tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     session_of_runner(hanging.pid)
     assert status_of("--profile", "smoke", "--prl", str(FAKE_RUNNER), "--output", str(tmp_path / "results")) == 2
-    assert "another reproduce works on" in capsys.readouterr().err
+    assert f"process {hanging.pid}" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(

@@ -66,9 +66,11 @@ def test_actors_that_once_needed_their_own_sizes_fail_no_check(released_run):
 
 
 def test_each_actors_rollout_was_a_batch_until_records_had_a_least_share(released_run):
-    configuration = released_run.studies["schedules"].runs("learning-stable-free-running")[0]["configuration"]
-    assert migrate.batches_per_round(configuration) == 4
-    assert migrate.batches_per_round(configuration | {"min_share": 0.125}) == 1
+    record = dict(released_run.studies["schedules"].runs("learning-stable-free-running")[0])
+    assert migrate.batches_per_round(record) == 4
+    assert migrate.batches_per_round(record | {"schema_version": 2}) == 1
+    of_last_release = read_json(STORED / "9016447d/actors.json")
+    assert (of_last_release["schema_version"], migrate.batches_per_round(of_last_release)) == (1, 1)
 
 
 def test_the_first_plans_get_their_commands_from_the_records():
@@ -192,3 +194,12 @@ def test_a_plan_with_its_studies_is_drawn_whole(tmp_path, name):
         assert not study.missing_functions
         tables = [view.file for view in study.file.views if study.item(view.file)]
     assert tables and all((tmp_path / f"tables/{study.name}/{table}.csv").is_file() for table in tables)
+
+
+@pytest.mark.parametrize(("name", "folder"), [("own_study", "."), ("commands", "commands")])
+def test_a_folder_of_the_last_release_keeps_its_estimates(tmp_path, name, folder):
+    shutil.unpack_archive(STORED / f"9016447d/{name}.tar.xz", tmp_path)
+    released = {key: row["value"] for key, row in rows_in(tmp_path / folder).items()}
+    with opened(tmp_path / folder / "records") as results:
+        today = {row["id"]: row["value"] for row in estimates_document(results.records, results.estimates)["estimates"]}
+    assert released and {key: today.get(key) for key in released} == pytest.approx(released)

@@ -5,7 +5,7 @@ import tomllib
 
 import pytest
 
-from prl.redaction import Redaction, redacted, redacted_message, rewritten_study, secrets_in
+from prl.redaction import Redaction, digest, redacted, redacted_message, rewritten_study, secrets_in
 from prl.study.planning.omitted_values import check_complete, restored, tagging
 
 PRIVATE = [
@@ -24,6 +24,10 @@ PRIVATE = [
     {"environment": "py:/home/hunter2/env.py:Env", "options": {"api-key": "hunter2"}},
     {"context": {"host_name": "hunter2", "executable": "/home/hunter2/build/step", "flags": "-I/home/hunter2/x"}},
     {"machine": {"kernel": "Linux 6.1.0-hunter2"}, "hosts": ["hunter2"], "warnings": ["hunter2 is slow"]},
+    {"command": "python a.py --anything x7hunter2x9 pw=hunter2 --dbPass hunter2 'a hunter2'"},
+    {"command": "prl train --env-arg a=x7hunter2x9 --network-arg=b=https://localhost/hunter2"},
+    {"network_arguments": ["a=x7hunter2x9"], "advised": {"code": "make(a='x7hunter2x9')"}},
+    {"source": "[options.env-arg]\na = 'x7hunter2x9'\nb = [['a hunter2']]\n"},
     {"command": "KEPT=hunter2 a", "failures": {"a.json": "ValueError: hunter2 was refused"}},
 ]
 STUDY = """# --token hunter2
@@ -69,11 +73,41 @@ def test_a_study_stays_toml_and_gets_each_value_back():
     assert "hunter" not in shared and "123456" not in shared
     assert tomllib.loads(shared)["options"]["env-arg"]["size"] == 3
 
-    tagged = rewritten_study(STUDY, tagging())
+    given = tomllib.loads(STUDY.replace("123456", '"123456"'))
+    tagged = rewritten_study(STUDY, tagging(given))
     with pytest.raises(ValueError, match="omit"):
         check_complete(restored(tagged))
-    given = tomllib.loads(STUDY.replace("123456", '"123456"'))
     back = tomllib.loads(restored(tagged, given))
     assert back["directory"] == given["directory"] and back["options"] == given["options"]
     assert back["groups"]["a"]["cells"]["two"] == given["groups"]["a"]["cells"]["two"]
     assert back["groups"]["a"]["cells"]["one"]["command"].endswith("""--key 'it'"'"'s hunter2'""")
+
+
+def test_a_digest_tells_values_apart_and_confirms_no_guess():
+    easy, hard = (redacted({"command": f"a --data /x/{name}/train.csv"}) for name in ("easy", "hard"))
+    assert easy != hard
+    assert sum(digest(f"{pin:06}") == digest("123456") for pin in range(10**6)) > 100
+
+
+def test_values_with_one_digest_are_each_restored():
+    first = "a 0"
+    second = next(text for number in range(1, 10**6) if digest(text := f"a {number}") == digest(first))
+    study = f'env-arg = ["x={first}", "y={second}"]'
+    given = tomllib.loads(study)
+    assert restored(rewritten_study(study, tagging(given)), given) == study
+
+
+def test_only_a_variable_that_is_meant_for_it_fills_in_a_value(monkeypatch):
+    study = f'env-arg = "token={digest("hunter2")}"'
+    monkeypatch.setenv("UNRELATED", "hunter2")
+    assert restored(study) == study
+    monkeypatch.setenv("PRL_VALUE_1", "hunter2")
+    assert restored(study) == 'env-arg = "token=hunter2"'
+
+
+def test_the_sentences_of_a_study_keep_their_links():
+    sentence = "See https://example.org/abs/1?key=value and /api/v1."
+    lines = ["title = '{0}'", "question = '{0}'", "page.findings = ['{0}']", "groups.a.title = '{0}'"]
+    lines.append("table = [{{ rows = [{{ paper = '{0}' }}] }}]")
+    plan = {"studies": {"a": {"title": sentence, "source": "\n".join(lines).format(sentence)}}}
+    assert redacted(plan) == plan

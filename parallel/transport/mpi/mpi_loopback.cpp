@@ -59,34 +59,47 @@ std::string open_loopback_library() {
   }
 }
 
+const std::string& loopback_library() {
+  static const std::string name = open_loopback_library();
+  return name;
+}
+
 }  // namespace
 
 void choose_loopback() {
   const std::filesystem::path library = open_mpi_library();
-  if (library.empty() || user_chooses_interfaces(library)) return;
-  ::setenv(kIncludedInterfaces, "lo", 0);
+  if (!library.empty() && user_chooses_interfaces(library)) return;
+  // UCX and libfabric, which both MPI libraries may use, bind each interface by its own address.
+  for (const char* name : {kIncludedInterfaces, "UCX_NET_DEVICES", "FI_TCP_IFACE", "FI_NET_IFACE", "FI_SOCKETS_IFACE",
+                           "MPIR_CVAR_NEMESIS_TCP_NETWORK_IFACE"}) {
+    ::setenv(name, "lo", 0);
+  }
 }
 
 bool loopback_is_chosen() { return text_of_variable(kIncludedInterfaces) == "lo"; }
 
 bool job_has_one_host() {
   if (!launched_by_mpi()) return true;
+  const std::string local_ranks_of_hydra = text_of_variable("MPI_LOCALNRANKS");
+  if (!local_ranks_of_hydra.empty()) return local_ranks_of_hydra == text_of_variable("PMI_SIZE");
   const std::string ranks = text_of_variable("OMPI_COMM_WORLD_SIZE");
   if (ranks.empty()) return text_of_variable("SLURM_STEP_NUM_NODES") == "1";
   return ranks == text_of_variable("OMPI_COMM_WORLD_LOCAL_SIZE");
 }
 
+bool has_loopback_library() { return !loopback_library().empty(); }
+
 void preload_loopback_library() {
-  static const std::string library = open_loopback_library();
+  const std::string& library = loopback_library();
   if (library.empty()) return;
   const std::string others = text_of_variable("LD_PRELOAD");
   ::setenv("LD_PRELOAD", (others.empty() ? library : others + ":" + library).c_str(), 1);
 }
 
 LoopbackStart::LoopbackStart() {
-  if (!loopback_is_chosen() || open_mpi_library().empty()) return;
+  if (!loopback_is_chosen()) return;
   bind_to_loopback(true);
-  if (launched_by_mpi()) return;
+  if (launched_by_mpi() || open_mpi_library().empty()) return;
   if (const char* const given = std::getenv("LD_PRELOAD")) users_preload_ = given;
   preloads_ = true;
   preload_loopback_library();

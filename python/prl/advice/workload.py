@@ -80,7 +80,7 @@ def launch_seconds(budget: Budget) -> float:
 
 def _profile(problem: Problem, budget: Budget) -> Record:
     budget.say("profiling steps, resets and a serial round")
-    profile = problem.launch(problem.replay_check(), budget.left(), "profile")
+    profile = problem.launch(f"{problem.replay_check()} --keep-arguments", budget.left(), "profile")
     if seconds := profile.get("replay_seconds"):
         budget.say(f"the replay check took {seconds:.2f} s, and its verdict is '{profile['replay_check']}'")
     for warning in profile["warnings"]:

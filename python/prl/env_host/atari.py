@@ -18,6 +18,7 @@ from __future__ import annotations
 
 import difflib
 import math
+import shlex
 import sys
 from typing import Any
 
@@ -51,7 +52,8 @@ class AtariBatch:
         try:
             import ale_py
         except ModuleNotFoundError:
-            raise ContractError(f"it needs ale-py: {sys.executable} -m pip install ale-py==0.12.1") from None
+            python = shlex.quote(sys.executable)
+            raise ContractError(f"it needs ale-py: {python} -m pip install ale-py==0.12.1") from None
         for key in _SET_BY_PRL:
             if key in given:
                 raise ContractError(f"prl sets {key} itself: leave that --env-arg out")

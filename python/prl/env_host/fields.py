@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import json
 import math
+import shlex
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
@@ -126,7 +127,8 @@ class Fields:
             except ContractError as error:
                 if not path:
                     raise
-                raise ContractError(f"{error}; or leave that entry out with --ignore-keys {key_of(path)}") from None
+                key = shlex.quote(key_of(path))
+                raise ContractError(f"{error}; or leave that entry out with --ignore-keys {key}") from None
             self.parts.append(Part(path, leaf, image, begin, self.size))
         self._paths_of_space = [path for path, _ in leaves_of(space, ignored)]
         self.images = [part.image for part in self.parts if part.image]

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import math
+import shlex
 from collections.abc import Callable, Sequence
 from typing import Any
 
@@ -55,7 +56,7 @@ def _digits_of(path: Path, space: Any) -> list[range]:
         remedy = "give it a finite low and high"
     remedy = f"give --algorithm dqn, or {remedy}"
     if path:
-        remedy += f"; if the policy does not need it, give --ignore-keys {key_of(path)}"
+        remedy += f"; if the policy does not need it, give --ignore-keys {shlex.quote(key_of(path))}"
     raise ContractError(f"a table needs discrete observations, and {name_of(path)} is a {kind}: {remedy}")
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import math
+import shlex
 from pathlib import Path
 
 from prl.options import typed
@@ -101,7 +102,7 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
         parser.error("--workers needs {workers} in a --command")
     has_problem = has_problem or bool(options.command)
     if not has_problem and problem and problem[0].endswith(".toml"):
-        parser.error(f"to run a study's file, give --study {problem[0]}")
+        parser.error(f"to run a study's file, give --study {shlex.quote(problem[0])}")
     if not has_problem and problem:
         parser.error(f"unrecognized arguments: {' '.join(problem)}; options of prl train need --env")
     if not has_problem and (options.workers or options.target_return is not None):

@@ -15,6 +15,7 @@ from pathlib import Path
 
 from prl.errors import Error
 from prl.interleave import clock
+from prl.process_tree import processes_with_file
 from prl.redaction import redacted
 from prl.report.writing import write_report
 from prl.study.command_line import parse_arguments
@@ -74,7 +75,9 @@ def _locked(folder: Path) -> Iterator[None]:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError as error:
-            raise ValueError(f"another reproduce works on {folder}: wait for it, or stop it") from error
+            holders = ", ".join(map(str, processes_with_file(folder / ".lock")))
+            holder = f"process {holders}" if holders else "a process of another user or host"
+            raise ValueError(f"another reproduce works on {folder}: wait for it, or stop {holder}") from error
         yield
 
 

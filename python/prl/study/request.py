@@ -160,7 +160,7 @@ def _problem_task(task: Task, options: argparse.Namespace, hosts: Hosts) -> Task
     task = replace(task, output=output, deadline=time.monotonic() + budget.left())
     path = output / FILE_NAME
     check_output(output, replace(load_study(Path(FILE_NAME), source=""), path=path))
-    earlier = earlier_groups(request.line, path) if path.exists() else None
+    earlier = earlier_groups(request.line, path, request.given) if path.exists() else None
     if path.exists() and earlier is None:
         print(f"resuming {path} as it stands, with any edits")
         return _with_study(task, replace(load_study(path, given=request.given), hosts=hosts), options.only)

@@ -160,6 +160,14 @@ def test_saved_numbers_are_supplied_and_saved_text_is_asked_for(tmp_path):
     assert record_of(tmp_path, *resume, "--env-arg", "word=abc")["curve"][-1]["training_return"] == 15
 
 
+@pytest.mark.preloaded("gymnasium")
+def test_a_checkpoint_without_digests_resumes_with_its_arguments(tmp_path):
+    shutil.copy(RELEASED.with_name("bf64acce") / "env.py", tmp_path)
+    named = "--env py:env.py:Paid --env-arg word=/data/easy/a.csv --env-arg token=example".split()
+    resumed = record_of(tmp_path, "train", "--resume", RELEASED.with_name("9016447d") / "arguments.checkpoint", *named)
+    assert resumed["curve"][-1]["training_return"] == 3 * len("/data/easy/a.csv")
+
+
 def test_a_table_has_the_return_of_its_final_evaluation(tmp_path):
     stem = RELEASED.with_name("bf64acce") / "q-learning"
     returns = read_json(stem.with_suffix(".json"))["final_evaluation"]["returns"]

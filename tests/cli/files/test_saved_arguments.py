@@ -6,6 +6,8 @@ import pytest
 from program import ROOT, read_json, run, train
 from workloads import evaluated, training_words
 
+from prl.redaction import redacted
+
 pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 
 ENV = f"--env py:{ROOT}/tests/support/saved_envs.py:Counted"
@@ -17,6 +19,10 @@ PRIVATE = (
     'flags=["--api-key","hush-5"]',
     f"server={socket.gethostname()}:80",
     f"maps=['{ROOT}/a.map']",
+    "wandbKey=hush",
+    "dbPw=hush",
+    "anything=Zq7hush91x",
+    "hook=https://localhost/services/hush?sig=hush",
 )
 HARMLESS = ("keyboard=qwertz", "max_tokens=7", "use_auth=true", "key=2")
 
@@ -59,6 +65,27 @@ def test_saved_files_hold_nothing_private_and_resuming_asks_for_it(tmp_path):
     assert leaks_in(tmp_path) == []
 
 
+def test_the_program_and_the_package_keep_the_same_arguments(tmp_path):
+    plain = ("game=ALE/BreakoutNoFrameskip-v4", "map='8x8'", "file=../maps/easy.txt", f"sizes={'1,' * 20_000}")
+    arguments = sorted((*PRIVATE, *HARMLESS, *plain, f"long={'a' * 40_000}"))
+    outcome = run(f"profile {ENV} {given(*arguments)} --no-steps --record profile.json".split(), tmp_path)
+    assert outcome.status == 0, outcome.errors
+    saved = read_json(tmp_path / "profile.json")["configuration"]["environment_arguments"]
+    assert set(saved) == set(redacted({"environment_arguments": arguments})["environment_arguments"])
+    assert set(saved) & set(arguments) == {*HARMLESS, *plain}
+
+
+@pytest.mark.parametrize("argument", ["data=/x/{}/train.csv", "data=s3://{}/train.csv", "dataset_key={}"])
+def test_omitted_values_stay_distinct(tmp_path, argument):
+    easy = given(argument.format("easy"), "token=old")
+    hard = given(argument.format("hard"), "token=old")
+    first = train(tmp_path, ENV, easy, "--rounds 1 --checkpoint state")
+    assert run(f"train {ENV} {hard} --resume state".split(), tmp_path).status == 2
+    moved = train(tmp_path, ENV, hard, "--rounds 2 --resume state --allow-changed-args true")
+    assert moved["configuration"]["environment_arguments"] != first["configuration"]["environment_arguments"]
+    assert train(tmp_path, ENV, easy.replace("old", "new"), "--rounds 2 --resume state")["counts"]["rounds"] == 2
+
+
 @pytest.mark.parametrize("option", ["", "--no-steps"])
 def test_a_profile_holds_no_private_argument(tmp_path, option):
     outcome = run(f"profile {ENV} {given(*PRIVATE, *HARMLESS)} {option}".split(), tmp_path)
@@ -81,7 +108,7 @@ def test_a_study_holds_nothing_private_and_resumes(tmp_path):
         envs = 2
         steps_per_round = 32
         final_episodes = 1
-        env_arg = {{ token = "hush-1" }}
+        env_arg = {{ token = "hush-1", anything = "Zq7hush91x" }}
         [space.env]
         kind = "choice"
         values = ["{ENV.split()[1]}"]

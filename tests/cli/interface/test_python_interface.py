@@ -134,7 +134,7 @@ def test_train_raises_the_programs_own_error(tmp_path):
     assert (raised.value.status, f"prl: {raised.value}\n") == (typed.status, typed.errors)
 
 
-@pytest.mark.parametrize("content", ["", "[]", "{}", '{"kind": "train", "schema_version": 2}'])
+@pytest.mark.parametrize("content", ["", "[]", "{}", '{"kind": "train", "schema_version": 3}'])
 def test_what_is_no_record_is_refused(tmp_path, content):
     (tmp_path / "r.json").write_text(content)
     with pytest.raises(prl.Error, match=r"r\.json"):

@@ -6,7 +6,7 @@ from contextlib import suppress
 from pathlib import Path
 
 import pytest
-from program import LONG_WAIT, PRL, SMALL, Program, command_of, mpirun, skip_unless_it_spawns, skip_without_open_mpi
+from program import LONG_WAIT, PRL, SMALL, Program, command_of, mpirun, skip_unless_it_spawns
 from workloads import MPI
 
 from prl.launcher import one_host_environment
@@ -21,11 +21,6 @@ JOB_ON_THIS_NODE = {
     "SLURM_TASKS_PER_NODE": "2",
     "SLURMD_NODENAME": "localhost",
 }
-
-
-@pytest.fixture(autouse=True)
-def only_with_open_mpi():
-    skip_without_open_mpi()
 
 
 def listening_addresses(processes):

@@ -8,6 +8,7 @@ from program import PRL, open_mpi_version, skip_without_open_mpi
 
 SYSTEM_FILE = "etc/openmpi-mca-params.conf"
 USER_FILE = ".openmpi/mca-params.conf"
+OPEN = {"PRL_OPEN_PORTS": "1"}
 DEFAULTS = {"OMPI_MCA_pml", "OMPI_MCA_btl", "HWLOC_COMPONENTS", "HWLOC_PLUGINS_PATH"}
 
 
@@ -21,13 +22,13 @@ DEFAULTS = {"OMPI_MCA_pml", "OMPI_MCA_btl", "HWLOC_COMPONENTS", "HWLOC_PLUGINS_P
         ({"HWLOC_COMPONENTS": "-gl"}, {}, {"OMPI_MCA_pml", "OMPI_MCA_btl"}),
         ({"OMPI_MCA_pml": "ucx"}, {}, set()),
         ({"OMPI_MCA_btl": "tcp,self"}, {}, set()),
-        ({"OMPI_MCA_mca_base_param_files": "mine.conf"}, {}, set()),
-        ({"PRTE_MCA_prte_default_hostfile": "hosts"}, {}, set()),
+        ({"OMPI_MCA_mca_base_param_files": "mine.conf", **OPEN}, {}, set()),
+        ({"PRTE_MCA_prte_default_hostfile": "hosts"}, {"hosts": "other"}, set()),
         ({"SLURM_JOB_ID": "7"}, {}, set()),
         ({"UCX_TLS": "sm"}, {}, set()),
         ({}, {USER_FILE: " pml = ucx"}, set()),
         ({}, {USER_FILE: "pml=^ob1"}, set()),
-        ({}, {USER_FILE: "--mca pml ucx"}, set()),
+        (OPEN, {USER_FILE: "--mca pml ucx"}, set()),
         ({}, {SYSTEM_FILE: "mtl = psm2"}, set()),
         ({}, {USER_FILE: "btl_vader_eager_limit = 8192"}, set()),
         ({}, {SYSTEM_FILE: None}, set()),
@@ -59,7 +60,8 @@ def variables_of_mpirun(tmp_path, variables, files):
             (tmp_path / name).write_text(text)
     (tmp_path / "bin/mpirun").chmod(0o755)
     environment = {"PATH": str(tmp_path / "bin"), "HOME": str(tmp_path), **variables}
-    printed = subprocess.check_output([PRL, "train", "--collect", "mpi", "--workers", "2"], env=environment, text=True)
+    command = [PRL, "train", "--collect", "mpi", "--workers", "2"]
+    printed = subprocess.check_output(command, cwd=tmp_path, env=environment, stderr=subprocess.PIPE, text=True)
     return dict(line.split("=", 1) for line in printed.splitlines())
 
 
@@ -72,10 +74,26 @@ def variables_of_mpirun(tmp_path, variables, files):
         ({"SLURM_JOB_ID": "7", "SLURM_JOB_NUM_NODES": "2", "SLURMD_NODENAME": "n1"}, {}, False),
         ({"SLURM_JOB_ID": "7", "SLURM_JOB_NUM_NODES": "1"}, {}, False),
         ({"SLURM_JOB_ID": "7", "SLURM_JOB_NUM_NODES": "1", "SLURMD_NODENAME": "n1", "SLURM_HET_SIZE": "2"}, {}, False),
-        ({"OMPI_MCA_orte_default_hostfile": "hosts"}, {}, False),
+        ({"OMPI_MCA_orte_default_hostfile": "hosts"}, {"hosts": "localhost\nother"}, False),
+        ({"OMPI_MCA_orte_default_hostfile": "hosts"}, {"hosts": "localhost slots=2"}, True),
+        ({"OMPI_MCA_orte_default_hostfile": "none"}, {"etc/openmpi-default-hostfile": "other"}, True),
+        ({"OPAL_PREFIX": "moved"}, {}, True),
+        ({"OPAL_SYSCONFDIR": "moved"}, {"moved/openmpi-default-hostfile": "other"}, False),
+        ({}, {SYSTEM_FILE: None}, True),
+        ({"PBS_JOBID": "7", "PBS_NODEFILE": "nodes"}, {"nodes": "n1\nn1\n"}, True),
+        ({"PBS_JOBID": "7", "PBS_NODEFILE": "nodes"}, {"nodes": "n1\nn2\n"}, False),
+        (OPEN, {}, False),
         ({}, {USER_FILE: "orte_default_dash_host = other"}, False),
         ({}, {"etc/openmpi-default-hostfile": "other slots=2"}, False),
     ],
 )
 def test_an_mpirun_that_may_have_other_hosts_is_not_confined_to_loopback(tmp_path, variables, files, confined):
     assert ("LD_PRELOAD" in variables_of_mpirun(tmp_path, variables, files)) == confined
+
+
+@pytest.mark.parametrize("variables", [{"FLUX_URI": "local"}, {"PBS_JOBID": "7"}, {"OMPI_MCA_orte_rankfile": "ranks"}])
+def test_unknown_hosts_are_refused_until_open_ports_are_allowed(tmp_path, variables):
+    with pytest.raises(subprocess.CalledProcessError) as refusal:
+        variables_of_mpirun(tmp_path, variables, {})
+    assert refusal.value.returncode == 2 and "PRL_OPEN_PORTS=1" in refusal.value.stderr
+    assert "LD_PRELOAD" not in variables_of_mpirun(tmp_path, variables | OPEN, {})

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 import shutil
 import tempfile
 from collections.abc import Iterator
@@ -16,7 +17,8 @@ from prl.study.running.freshness import RecordError
 
 def _extract(archive: Path, scratch: Path) -> None:
     if archive.suffix == ".json":
-        raise RecordError(f"{archive} is no result folder or archive: to draw a single run, use `prl plot {archive}`")
+        command = shlex.join(["prl", "plot", str(archive)])
+        raise RecordError(f"{archive} is no result folder or archive: to draw a single run, use `{command}`")
 
     # Only the base name is used, so no member can be written outside the folder.
     def write(name: str, content: IO[bytes]) -> None:

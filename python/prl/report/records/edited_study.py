@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 from dataclasses import asdict, replace
 from pathlib import Path
 
@@ -11,7 +12,7 @@ from prl.report.records import RecordSet
 from prl.report.records.migrate import Plan, read_plan, study_data
 from prl.study.planning.comparison import match
 from prl.study.planning.configuration import LENGTHS, whole_number
-from prl.study.planning.omitted_values import path_from
+from prl.study.planning.omitted_values import TAG, path_from
 from prl.study.planning.placeholders import fill
 from prl.study.planning.study import Study, load_study
 from prl.study.planning.study_file import left_out_of
@@ -21,7 +22,7 @@ from prl.study.running.freshness import write_json
 # The keys beside the options that decide how a configuration is run.
 _RUN_KEYS = ("first_seed", "timed", "turn_rounds", "copies", "hosts")
 # What a plan has in place of a secret or a path. A dot stands for the working folder of that time.
-_HIDDEN = re.compile(rf"{OMITTED}(?:#[0-9a-f]{{6}})?(?:\{{[^{{}}]*\}})*|(?<![^\s=:,])(\.)(?=[/\s]|$)")
+_HIDDEN = re.compile(rf"{OMITTED}(?:#[0-9a-f]{{3,6}})?(?:\{{[^{{}}]*\}})*|(?<![^\s=:,])(\.)(?=[/\s]|$)")
 
 
 def _stored_name(study_file: Path, names: list[str]) -> str:
@@ -79,7 +80,9 @@ def _difference(records: RecordSet, edited: Study, name: str) -> str:
     shown = redacted(after)
     changes = []
     for key in before | after:
-        if not _may_be(before.get(key, ""), after.get(key, "")):
+        stored = before.get(key, "")
+        has_other_digests = key.endswith("-arg") and not set(TAG.findall(stored)) <= set(TAG.findall(shown.get(key, "")))
+        if has_other_digests or not _may_be(stored, after.get(key, "")):
             changes.append(f"{key} is {shown.get(key) or 'unset'} instead of {before.get(key) or 'unset'}")
     return "; ".join(changes)
 
@@ -91,7 +94,7 @@ def _check_same_runs(records: RecordSet, edited: Study) -> None:
         if was_run and (difference := _difference(records, edited, name)):
             raise ValueError(
                 f"{edited.path} does not describe the stored runs of {name} ({difference}): "
-                f"undo that edit, or measure it with `prl reproduce --study {edited.path}`"
+                f"undo that edit, or measure it with `prl reproduce --study {shlex.quote(str(edited.path))}`"
             )
 
 

@@ -255,9 +255,14 @@ def study_data(source: str) -> dict[str, Any]:
     return data
 
 
-def batches_per_round(configuration: dict[str, Any]) -> int:
-    """A central on-policy learner's batches in a round. In a record without `min_share`, each rollout was one."""
-    if configuration["schedule"] == "free-running" and "min_share" not in configuration:
+def batches_per_round(record: dict[str, Any]) -> int:
+    """A central on-policy learner's batches in a round. Its record's lags and `max_lag` count batches.
+
+    In version 1 each asynchronous rollout was a batch, until 0.9.0 began to record `min_share`.
+    """
+    configuration = record["configuration"]
+    counts_rollouts = record["schema_version"] == 1 and "min_share" not in configuration
+    if counts_rollouts and configuration["schedule"] == "free-running":
         return int(configuration["workers"])
     return 1
 

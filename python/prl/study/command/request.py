@@ -101,7 +101,7 @@ class CommandRequest:
 
     @property
     def line(self) -> str:
-        *commands, return_tag, reading = rewritten(self.given, tagging())
+        *commands, return_tag, reading = rewritten(self.given, tagging(self.given))
         options: Options = {"command": [one["command"] for one in commands], "name": list(self.names)}
         options["return-tag"] = return_tag
         options |= {"workers": ",".join(map(str, self.worker_counts)), "target-return": self.target_return}
@@ -141,4 +141,4 @@ class CommandRequest:
                 **self._reading_of(index),
             }
         body = study_text(keys, (), [Group("commands", _COMMENT, shared, cells)])
-        return with_request(self.line, rewritten_study(body, tagging()))
+        return with_request(self.line, rewritten_study(body, tagging(self.given)))

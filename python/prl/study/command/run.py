@@ -138,7 +138,7 @@ def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[L
     ]
     if options.pattern:
         below_output = elsewhere = []
-    reports = best_source(printed, below_output, options.return_tag, elsewhere)
+    reports = best_source(printed, below_output, options.return_tag, elsewhere, options.steps_factor)
     if reports.is_shared and reports.counts and not options.log_file:
         _check_writer(reports, launch)
     if options.steps_tag and not reports.counts:

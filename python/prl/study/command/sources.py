@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
@@ -13,6 +14,8 @@ from prl.records import REPEATED_COUNTS, UNKNOWN_UNIT
 from prl.study.command.reports import AMBIGUOUS_NUMBER, KNOWN, SB3_STEPS, STATED, Point, Reports
 
 Reader = Callable[[], Iterable[Reports | None]]
+# Logs of one unit may end at different counts, since they are written at different times.
+_SAME_COUNT_SHARE = 0.4
 
 
 def _preference(log: Reports, return_tag: str) -> tuple[bool, bool, bool]:
@@ -52,8 +55,27 @@ def _answered(log: Reports, return_tag: str) -> Reports:
     return log
 
 
+def _choice(logs: Sequence[tuple[Reader, Reports]], return_tag: str) -> tuple[Reader, Reports]:
+    return max(logs, key=lambda pair: (_preference(pair[1], return_tag), not pair[1].is_evaluation))
+
+
+def _check_factor(factor: float, log: Reports, without_tag: Reports) -> None:
+    """Raises ValueError if the factor may have been stated for the log that prl reads without --return-tag."""
+    last = max(log.counts)
+    other = max(without_tag.counts)
+    if not any(math.isclose(count, other, rel_tol=_SAME_COUNT_SHARE) for count in (last, last * factor)):
+        raise ValueError(
+            f"{log.file or log.source} counts to {last:,.0f} and {without_tag.file or without_tag.source} to "
+            f"{other:,.0f}, so --steps-factor fits only one of them: name that one with --log-file"
+        )
+
+
 def best_source(
-    printed: Reports, readers: Sequence[Reader], return_tag: str, other_readers: Sequence[Reader] = ()
+    printed: Reports,
+    readers: Sequence[Reader],
+    return_tag: str,
+    other_readers: Sequence[Reader] = (),
+    factor: float | None = None,
 ) -> Reports:
     """The printed lines if their steps advance, or else the first log that has the returns. Raises ValueError.
 
@@ -77,10 +99,12 @@ def best_source(
     if not logs:
         nearest = max([printed, *(log for _, log in found)], key=lambda log: (len(log.counts), log.unread_lines))
         return _answered(nearest, return_tag)
-    reader, best = max(logs, key=lambda pair: (_preference(pair[1], return_tag), not pair[1].is_evaluation))
+    reader, best = _choice(logs, return_tag)
     if rivals := [log.file for read, log in logs if _is_rival(log, best, read == reader, return_tag)]:
         raise ValueError(f"the files {' and '.join([best.file, *rivals])} may each be its log: choose with --log-file")
     _answered(best, return_tag)
+    if factor:
+        _check_factor(factor, best, _choice(logs, "")[1])
     # Another log of the same run proves the unit if it has the same counts.
     totals = [log for _, log in logs if log.unit == KNOWN and not _arrives_for_each_worker(log, None)]
     if any(len(best.counts ^ log.counts) <= 1 for log in totals):

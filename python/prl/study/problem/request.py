@@ -22,7 +22,7 @@ from prl.redaction import rewritten, rewritten_study
 from prl.study.machine.build import Build
 from prl.study.machine.hosts import Host
 from prl.study.planning.configuration import REPEATED_OPTIONS
-from prl.study.planning.omitted_values import path_from, tagging
+from prl.study.planning.omitted_values import filled, path_from, tagging
 from prl.study.planning.runner_check import warn_of_few_evaluations
 from prl.study.planning.study_file import check_one_line, option_text
 from prl.study.problem.design import REPORT_SECONDS, Design
@@ -60,18 +60,23 @@ def _without_budget(line: str) -> tuple[str, float]:
     return line[: found[-1].start()] + line[found[-1].end() :], float(found[-1]["seconds"])
 
 
-def earlier_groups(request: str, path: Path) -> dict[str, Any] | None:
+def _meaning(line: str, values: Any) -> str:
+    """A request's line with its omitted values, and without their quotes, since releases omit different parts."""
+    return re.sub("['\"]", "", filled(line, values))
+
+
+def earlier_groups(request: str, path: Path, values: Any = None) -> dict[str, Any] | None:
     """The groups of the study in `path` if the request extends it, and None if it runs the study as it stands.
 
-    Raises ValueError if it does neither.
+    The request's options are `values`. Raises ValueError if it does neither.
     """
     text = read_text(path, STUDY, errors="replace")
     first, _, rest = text.partition("\n")
     line = first.removeprefix(_FIRST_WORDS)
     options, seconds = _without_budget(request)
     earlier_options, earlier_seconds = _without_budget(line)
-    if options != earlier_options or seconds == earlier_seconds:
-        check_request(request, path)
+    if _meaning(options, values) != _meaning(earlier_options, values) or seconds == earlier_seconds:
+        check_request(request, path, values)
         return None
     if seconds < earlier_seconds:
         return None
@@ -83,11 +88,11 @@ def earlier_groups(request: str, path: Path) -> dict[str, Any] | None:
     return dict(parse_toml(text, path)["groups"])
 
 
-def check_request(request: str, path: Path) -> None:
+def check_request(request: str, path: Path, values: Any) -> None:
     """Raises ValueError unless the study in `path` was written for the request with this line."""
     lines = read_text(path, STUDY, errors="replace").splitlines()
     earlier = [line.removeprefix(_FIRST_WORDS).strip() for line in lines if line.startswith(_FIRST_WORDS)]
-    if request not in earlier:
+    if all(_meaning(line, values) != _meaning(request, values) for line in earlier):
         origin = f"was written for other options ({earlier[0]})" if earlier else "was not written by this command"
         raise ValueError(f"{path} {origin}: give another --output, delete the file, or run it with --study")
 
@@ -135,7 +140,7 @@ class Request:
 
     @property
     def line(self) -> str:
-        options = rewritten(dict(sorted(self.options.items())), tagging()) | {"budget": f"{self.budget_seconds:g}s"}
+        options = rewritten(dict(sorted(self.options.items())), tagging(self.given)) | {"budget": f"{self.budget_seconds:g}s"}
         if self.target_return is not None:
             options["target-return"] = self.target_return
         if self.worker_counts:
@@ -176,4 +181,4 @@ class Request:
                 warn_of_few_evaluations("whole trainings", trainings.rounds, trainings.evaluation["evaluate-every"])
         groups = [replace(group, keys=group.keys | seeds) for group in groups]
         body = study_text(keys | {"options": probed.options}, design.left_out, groups)
-        return with_request(self.line, rewritten_study(body, tagging()))
+        return with_request(self.line, rewritten_study(body, tagging(self.given)))

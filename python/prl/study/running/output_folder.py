@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from prl.own_files import check_own
-from prl.redaction import OMITTED, Redaction, rewritten_study
+from prl.redaction import OMITTED, redacted
 from prl.study.planning.omitted_values import path_from
 from prl.study.planning.quick import is_quick
 from prl.study.planning.study import Study, name_of_file
@@ -56,7 +56,7 @@ def _other_results(output: Path, study: Study | None, quick: bool) -> str:
         entry = plan["studies"][name]
         file = entry.get("file", "")
         if file.startswith(OMITTED) and study.path and file != path_from(output, study.path):
-            is_same = entry["source"] == rewritten_study(study.source, Redaction())
+            is_same = entry["source"] == redacted({"source": study.source})["source"]
             return "" if is_same else f"the results of another file of the study '{name}'"
         earlier = (output / file).resolve()
         if earlier.is_file() and study.path and earlier != study.path.resolve():
