@@ -314,6 +314,7 @@ def omitted_in(document: Any, with_variables: bool = True) -> set[str]:
     redaction = Redaction(note)
     rewritten(document, lambda text, name: redaction(text, name) if with_variables or name != _VARIABLE else text)
     for value in list(values):
+        values.add(value.strip("'\""))
         redaction(value)
         values.update(part for part in re.findall(r"[\w.-]+", value) if not _is_plain(part) and value[0] != "/")
     return values

@@ -236,7 +236,8 @@ std::vector<std::string> private_texts(const std::string& value) {
   Redactor redactor;
   redactor.add_text(value);
   std::vector<std::string> texts = redactor.secrets();
-  texts.insert(texts.begin(), value);
+  const bool is_quoted = value.size() > 1 && kQuotes.find(value.front()) != kNotFound;
+  texts.insert(texts.begin(), is_quoted ? value.substr(1, value.size() - 2) : value);
   for (std::string_view rest = value; !rest.empty();) {
     const std::string part(leading_name(rest));
     if (!is_plain(part)) texts.push_back(part);

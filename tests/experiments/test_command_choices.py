@@ -15,7 +15,7 @@ from prl.study.command.process import Launch
 from prl.study.command.progress_files import ProgressFiles
 from prl.study.command.reports import Reports, read_events
 from prl.study.command.run import _anchored, _check_writer
-from prl.study.command.sources import best_source
+from prl.study.command.sources import best_source, check_factor
 
 PLAIN = "step,return\n", lambda index: f"{index}000,{index}.5\n"
 LOWER = "step,return\n", lambda index: f"{index}000,{-index}\n"
@@ -344,11 +344,10 @@ def test_a_factor_is_not_applied_to_a_log_that_the_return_tag_has_chosen_instead
     write(tmp_path / "steps.csv", "step,return\n" + "".join(f"{n}000,{n}\n" for n in ITERATIONS))
     write(tmp_path / "epochs.csv", "step,mine\n" + "".join(f"{n},{n}\n" for n in ITERATIONS))
 
-    def chosen(factor, log_file=""):
-        files = ProgressFiles(tmp_path, LAUNCH, log_file)
-        return best_source(Reports(), [partial(files.read, "", 13, False)], "mine", factor=factor).file
+    def chosen(return_tag=""):
+        return best_source(Reports(), [partial(ProgressFiles(tmp_path, LAUNCH).read, "", 13, False)], return_tag)
 
+    check_factor(1000, chosen("mine"), chosen)
     with pytest.raises(ValueError, match="--log-file") as error:
-        chosen(1)
+        check_factor(1, chosen("mine"), chosen)
     assert_asks(error, "steps.csv", "epochs.csv")
-    assert chosen(1000) == chosen(1, "epochs.csv") == "epochs.csv"

@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 from program import expect_usage_error, run, train
 
+from prl import redaction
+
 BASE = "--env CartPole-v1 --preset d4 --steps 512 --seed 5"
 MODES = [
     "serial",
@@ -28,7 +30,7 @@ def test_a_run_without_a_step_keeps_them(tmp_path: Path, policy: Path, collect: 
     """With a learning rate of nothing the parameters stay what they were at the start."""
     start = f"--initial-policy {policy} --collect {collect}"
     record = train(tmp_path, BASE, "--learning-rate 1e-30 --save-policy policy", start)
-    assert record["configuration"]["initial_policy"] == f"<omitted>/{policy.name}"
+    assert record["configuration"]["initial_policy"] == f"{redaction.digest(str(policy.parent))}/{policy.name}"
     assert (tmp_path / "policy").read_bytes() == policy.read_bytes()
 
 

@@ -124,6 +124,6 @@ def test_a_command_with_secrets_resumes_a_folder_that_omitted_other_parts_of_the
     shutil.unpack_archive(RELEASE.with_name("9016447d") / "commands.tar.xz", tmp_path)
     command = "python3 trainer.py --seed {seed} --token example --store redis://me:example@db/0 --note 'two words'"
     for given, status in ((command, 0), (command.replace("@db", "@other"), 2)):
-        options = ["--workers", "1,2", "--budget", "2m", "--output", "commands", "--dry-run"]
+        options = ["--budget", "2m", "--output", "commands", "--dry-run"]
         outcome = run(["reproduce", "--command", given, *options], tmp_path)
         assert outcome.status == status, outcome.errors

@@ -10,7 +10,7 @@ import pytest
 from program import PRL, ROOT, read_json, run, train
 
 NETWORK = "--env CartPole-v1 --rounds 6"
-TABLE = "--algorithm q-learning --env FrozenLake-v1 --progress none"
+TABLE = "--algorithm q-learning --env FrozenLake-v1 --preset tuned --epsilon 0.5 --progress none"
 
 
 def succeeds(folder, options):

@@ -124,9 +124,9 @@ def test_a_lower_target_was_held_where_a_run_with_that_target_stops(tmp_path):
     assert lowered["target"]["steps"] == train(tmp_path, STOP)["target"]["steps"]
 
 
-def test_a_run_without_evaluations_cannot_get_a_target(tmp_path):
+def test_a_run_without_evaluations_needs_them_for_a_target(tmp_path):
     train(tmp_path, "--env CartPole-v1 --rounds 2 --stop-after 1 --checkpoint kept")
-    expect_usage_error(run(["train", "--resume", "kept", "--stop-at-return", "5"], tmp_path), "new run")
+    expect_usage_error(run(["train", "--resume", "kept", "--stop-at-return", "5"], tmp_path), "--evaluate-every")
 
 
 @pytest.mark.parametrize(

@@ -25,7 +25,7 @@ from prl.study.command.process import TRACEBACK, Launch
 from prl.study.command.progress import figures_of
 from prl.study.command.progress_files import ProgressFiles
 from prl.study.command.reports import Reports, printable, read_events, text_lines
-from prl.study.command.sources import Reader, best_source, settle_unit
+from prl.study.command.sources import Reader, best_source, check_factor, settle_unit
 from prl.study.machine.build import BuildError, describe_build
 from prl.study.planning.placeholders import fill
 from prl.study.running.freshness import write_json
@@ -128,17 +128,23 @@ def _run(words: list[str], output: Path, options: argparse.Namespace) -> tuple[L
         ending = f"status {launch.status}" if launch.status > 0 else f"signal {-launch.status}"
         raise ValueError(f"it ended with {ending}: {_last_words(launch)}")
     events = partial(read_events, steps_tag=options.steps_tag, log_file=log_file)
-    window = (launch.started_at, launch.seconds, options.return_tag)
     file_options = (options.steps_tag, launch.seconds, launch.status is None, options.seconds_tag, options.decimal_mark)
-    below_output: list[Reader] = [lambda: [events(output, *window)], lambda: own_files.read(*file_options)]
-    elsewhere: list[Reader] = [
-        lambda: [events(Path.cwd(), *window, launch.processes)],
-        lambda: [] if options.log_file else [tables.reports],
-        lambda: other_files.read(*file_options),
-    ]
-    if options.pattern:
-        below_output = elsewhere = []
-    reports = best_source(printed, below_output, options.return_tag, elsewhere, options.steps_factor)
+
+    def read(return_tag: str) -> Reports:
+        if options.pattern:
+            return best_source(printed, [], return_tag)
+        window = (launch.started_at, launch.seconds, return_tag)
+        below_output: list[Reader] = [lambda: [events(output, *window)], lambda: own_files.read(*file_options)]
+        elsewhere: list[Reader] = [
+            lambda: [events(Path.cwd(), *window, launch.processes)],
+            lambda: [] if options.log_file else [tables.reports],
+            lambda: other_files.read(*file_options),
+        ]
+        return best_source(printed, below_output, return_tag, elsewhere)
+
+    reports = read(options.return_tag)
+    if options.steps_factor and options.return_tag and not options.log_file:
+        check_factor(options.steps_factor, reports, partial(read, ""))
     if reports.is_shared and reports.counts and not options.log_file:
         _check_writer(reports, launch)
     if options.steps_tag and not reports.counts:

@@ -55,27 +55,8 @@ def _answered(log: Reports, return_tag: str) -> Reports:
     return log
 
 
-def _choice(logs: Sequence[tuple[Reader, Reports]], return_tag: str) -> tuple[Reader, Reports]:
-    return max(logs, key=lambda pair: (_preference(pair[1], return_tag), not pair[1].is_evaluation))
-
-
-def _check_factor(factor: float, log: Reports, without_tag: Reports) -> None:
-    """Raises ValueError if the factor may have been stated for the log that prl reads without --return-tag."""
-    last = max(log.counts)
-    other = max(without_tag.counts)
-    if not any(math.isclose(count, other, rel_tol=_SAME_COUNT_SHARE) for count in (last, last * factor)):
-        raise ValueError(
-            f"{log.file or log.source} counts to {last:,.0f} and {without_tag.file or without_tag.source} to "
-            f"{other:,.0f}, so --steps-factor fits only one of them: name that one with --log-file"
-        )
-
-
 def best_source(
-    printed: Reports,
-    readers: Sequence[Reader],
-    return_tag: str,
-    other_readers: Sequence[Reader] = (),
-    factor: float | None = None,
+    printed: Reports, readers: Sequence[Reader], return_tag: str, other_readers: Sequence[Reader] = ()
 ) -> Reports:
     """The printed lines if their steps advance, or else the first log that has the returns. Raises ValueError.
 
@@ -99,12 +80,10 @@ def best_source(
     if not logs:
         nearest = max([printed, *(log for _, log in found)], key=lambda log: (len(log.counts), log.unread_lines))
         return _answered(nearest, return_tag)
-    reader, best = _choice(logs, return_tag)
+    reader, best = max(logs, key=lambda pair: (_preference(pair[1], return_tag), not pair[1].is_evaluation))
     if rivals := [log.file for read, log in logs if _is_rival(log, best, read == reader, return_tag)]:
         raise ValueError(f"the files {' and '.join([best.file, *rivals])} may each be its log: choose with --log-file")
     _answered(best, return_tag)
-    if factor:
-        _check_factor(factor, best, _choice(logs, "")[1])
     # Another log of the same run proves the unit if it has the same counts.
     totals = [log for _, log in logs if log.unit == KNOWN and not _arrives_for_each_worker(log, None)]
     if any(len(best.counts ^ log.counts) <= 1 for log in totals):
@@ -112,6 +91,23 @@ def best_source(
     if not best.return_tag(return_tag) and best.are_printed:
         best.warnings.append(f"no returns were found: give --return-tag one of {best.offered('ret|rew|score')}")
     return best
+
+
+def check_factor(factor: float, log: Reports, read_without_tag: Callable[[], Reports]) -> None:
+    """Raises ValueError if the factor may have been stated for another log, which prl reads without --return-tag."""
+    try:
+        other = read_without_tag()
+    except ValueError:
+        return  # Then prl has not asked for a factor.
+    if not log.counts or len(other.counts) < 2 or other.file == log.file:
+        return
+    last = max(log.counts)
+    last_of_other = max(other.counts)
+    if not any(math.isclose(count, last_of_other, rel_tol=_SAME_COUNT_SHARE) for count in (last, last * factor)):
+        raise ValueError(
+            f"{log.file or log.source} counts to {last:,.0f} and {other.file or other.source} to {last_of_other:,.0f}, "
+            "so --steps-factor fits only one of them: name that one with --log-file"
+        )
 
 
 def _arrives_for_each_worker(reports: Reports, workers: int | None) -> bool:
