@@ -109,7 +109,7 @@ def _rewritten_words(words: Sequence[Any], rule: Rule, name: str) -> list[Any]:
     result = []
     before = ""
     is_leading = name == "command"
-    is_foreign = name == "command" and not _OWN_COMMAND.search(" ".join(map(str, words)))
+    is_foreign = name in ("command", "script") and not _OWN_COMMAND.search(" ".join(map(str, words)))
     for word in words:
         if not isinstance(word, str):
             result.append(rewritten(word, rule, name))

@@ -28,6 +28,7 @@ PRIVATE = [
     {"command": "prl train --env-arg a=x7hunter2x9 --network-arg=b=https://localhost/hunter2"},
     {"network_arguments": ["a=x7hunter2x9"], "advised": {"code": "make(a='x7hunter2x9')"}},
     {"source": "[options.env-arg]\na = 'x7hunter2x9'\nb = [['a hunter2']]\n"},
+    {"script": ["train.py", "--anything", "x7hunter2x9"]},
     {"command": "KEPT=hunter2 a", "failures": {"a.json": "ValueError: hunter2 was refused"}},
 ]
 STUDY = """# --token hunter2

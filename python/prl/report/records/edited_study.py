@@ -12,7 +12,7 @@ from prl.report.records import RecordSet
 from prl.report.records.migrate import Plan, read_plan, study_data
 from prl.study.planning.comparison import match
 from prl.study.planning.configuration import LENGTHS, whole_number
-from prl.study.planning.omitted_values import TAG, path_from
+from prl.study.planning.omitted_values import path_from
 from prl.study.planning.placeholders import fill
 from prl.study.planning.study import Study, load_study
 from prl.study.planning.study_file import left_out_of
@@ -23,6 +23,7 @@ from prl.study.running.freshness import write_json
 _RUN_KEYS = ("first_seed", "timed", "turn_rounds", "copies", "hosts")
 # What a plan has in place of a secret or a path. A dot stands for the working folder of that time.
 _HIDDEN = re.compile(rf"{OMITTED}(?:#[0-9a-f]{{3,6}})?(?:\{{[^{{}}]*\}})*|(?<![^\s=:,])(\.)(?=[/\s]|$)")
+_DIGEST = re.compile(rf"{OMITTED}#[0-9a-f]{{3}}\b")
 
 
 def _stored_name(study_file: Path, names: list[str]) -> str:
@@ -78,10 +79,11 @@ def _difference(records: RecordSet, edited: Study, name: str) -> str:
     if after is None:
         return "the file lacks that cell"
     shown = redacted(after)
+    in_file = _DIGEST.findall(redacted({"source": edited.source})["source"])
     changes = []
     for key in before | after:
         stored = before.get(key, "")
-        has_other_digests = key.endswith("-arg") and not set(TAG.findall(stored)) <= set(TAG.findall(shown.get(key, "")))
+        has_other_digests = key.endswith("-arg") and any(tag not in in_file for tag in _DIGEST.findall(stored))
         if has_other_digests or not _may_be(stored, after.get(key, "")):
             changes.append(f"{key} is {shown.get(key) or 'unset'} instead of {before.get(key) or 'unset'}")
     return "; ".join(changes)

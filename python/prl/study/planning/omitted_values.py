@@ -16,7 +16,7 @@ from typing import Any
 
 from prl.redaction import OMITTED, Redaction, digest, omitted_in, rewritten_study, sparing_prose
 
-TAG = re.compile(rf"{OMITTED}#(?:[0-9a-f]{{3}}){{1,2}}")
+_TAG = re.compile(rf"{OMITTED}#(?:[0-9a-f]{{3}}){{1,2}}")
 # So short a digest would sooner or later match a variable that has nothing to do with the study.
 _VARIABLE_PREFIX = "PRL_VALUE"
 
@@ -51,18 +51,18 @@ def path_from(folder: Path, target: Path) -> str:
 
 def filled(text: str, given: Any) -> str:
     """Fills in the omitted values that are among the options `given`, the environment's variables and usual folders."""
-    if not TAG.search(text):
+    if not _TAG.search(text):
         return text
     values = _own_values(given)
     exported = [value for name, value in os.environ.items() if name.startswith(_VARIABLE_PREFIX)]
     by_tag = {_long_tag(value): value for value in (*os.environ.values(), *values)}
     by_tag |= {digest(value): value for value in (*exported, *values)}
-    return TAG.sub(lambda found: by_tag.get(found[0], found[0]), text)
+    return _TAG.sub(lambda found: by_tag.get(found[0], found[0]), text)
 
 
 def restored(source: str, given: Any = None) -> str:
     """The study with its omitted values filled in. Its sentences stay as they are, since pages are shared."""
-    if not TAG.search(source):
+    if not _TAG.search(source):
         return source
     restore = sparing_prose(lambda text, _name: filled(text, given), [source])
     return rewritten_study(source, restore, with_comments=False)
