@@ -1,4 +1,4 @@
-// libprl_loopback.so, which makes a launcher of Open MPI or MPICH listen on loopback (parallel/transport/mpi/mpi_loopback.hpp).
+// libprl_loopback.so, which makes an MPI launcher listen on loopback (parallel/transport/mpi/mpi_loopback.hpp).
 #include <dlfcn.h>
 
 #include <cstdlib>

@@ -21,7 +21,13 @@ COMMAND = "command"  # the kind of record that `prl reproduce --command` writes
 UNKNOWN_UNIT = "unknown"
 REPEATED_COUNTS = "repeated"
 # The newest version of each kind whose layout has changed. Its earlier versions still open.
-_NEWEST_VERSION = {"diagnosis": 2, "plan": PLAN_VERSION, "regression check": 2, "train": 2, "verdicts": VERDICTS_VERSION}
+_NEWEST_VERSION = {
+    "diagnosis": 2,
+    "plan": PLAN_VERSION,
+    "regression check": 2,
+    "train": 2,
+    "verdicts": VERDICTS_VERSION,
+}
 
 
 def read_json(path: str | os.PathLike[str], parse: Callable[[str], Any] = json.loads) -> Record:

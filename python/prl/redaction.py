@@ -1,8 +1,8 @@
 """Keeps secrets, host names and absolute paths out of the results that people share.
 
-An argument of an environment, a network or a trainer keeps its text only if shared_arguments.txt allows it. The variables
-that a command begins with keep only small numbers, as in OMP_NUM_THREADS={workers}. Other text, such as a message, loses
-the values of private names, the login and host of a URL, and absolute paths.
+An argument of an environment, a network or a trainer keeps its text only if shared_arguments.txt allows it. The
+variables that a command begins with keep only small numbers, as in OMP_NUM_THREADS={workers}. Other text, such as a
+message, loses the values of private names, the login and host of a URL, and absolute paths.
 """
 
 from __future__ import annotations

@@ -142,8 +142,8 @@ std::vector<std::string> entries_of(const std::filesystem::path& path) {
 std::vector<std::filesystem::path> mpi_configuration_folders() {
   std::vector<std::filesystem::path> folders;
   // These variables relocate an installation.
-  for (const auto& [name, below] : {std::pair{"OPAL_SYSCONFDIR", ""}, {"PRTE_SYSCONFDIR", ""}, {"OPAL_PREFIX", "etc"},
-                                    {"PRTE_PREFIX", "etc"}}) {
+  for (const auto& [name, below] :
+       {std::pair{"OPAL_SYSCONFDIR", ""}, {"PRTE_SYSCONFDIR", ""}, {"OPAL_PREFIX", "etc"}, {"PRTE_PREFIX", "etc"}}) {
     if (const char* const folder = std::getenv(name)) folders.push_back(std::filesystem::path(folder) / below);
   }
   std::error_code ignored;
@@ -343,8 +343,8 @@ bool keeps_launcher_on_loopback() {
   }
   if (hosts.has_other()) return false;
   const char* const allowing = "set PRL_OPEN_PORTS=1 to let MPI listen on all interfaces, without authentication";
-  require(hosts.unknown_because.empty(),
-          fmt::format("prl cannot tell whether {} names other hosts: remove it, or {}", hosts.unknown_because, allowing));
+  require(hosts.unknown_because.empty(), fmt::format("prl cannot tell whether {} names other hosts: remove it, or {}",
+                                                     hosts.unknown_because, allowing));
   require(has_loopback_library(),
           fmt::format("lib/libprl_loopback.so is missing beside the program: copy it there, or {}", allowing));
   return true;

@@ -2,17 +2,21 @@
 
 import sys
 import tarfile
+from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from prl.errors import Error
+from prl.redaction import redacted
 from prl.report import command
 from prl.report.estimates.measured import Measured
 from prl.report.numbers import number
-from prl.report.records.edited_study import _may_be
+from prl.report.records.edited_study import _difference, _may_be
 from prl.report.sentences import filled
 from prl.report.writing import opened
+from prl.study.planning.study import load_study
 
 ARCHIVE = Path(__file__).parents[1] / "stored/90f9ecc5/own_study.tar.xz"
 TABLE = '[[table]]\nid = "own"\ntitle = "T"\nrows = [{{ cell = "mine-serial" }}]\ncolumns = [{{ heading = "x", {} }}]\n'
@@ -130,3 +134,16 @@ def test_the_first_redraw_of_an_older_folder_says_what_it_moved(folder, capsys):
     report(folder)
     (line,) = capsys.readouterr().err.splitlines()
     assert "earlier_report" in line and "tables/mine/extra.csv" in line
+
+
+def test_another_omitted_argument_describes_other_runs(tmp_path):
+    text = "[groups.g]\noptions = {{ env = 'gym:A', env-arg = {{ data = '/x/{}/a.csv' }} }}\ncells.a = {{}}\n"
+    path = tmp_path / "s.toml"
+    stored = load_study(path, source=text.format("easy"))
+    shared = redacted({"source": stored.source})["source"]
+    options = load_study(path, source=shared.replace("<omitted>", "")).cells[0].options
+    cell = replace(stored.cells[0], options=tuple((key, value.replace("#", "<omitted>#")) for key, value in options))
+    plan = {"profile": {"name": "default"}, "cells": {cell.name: {}}, "build": {}, "machine": {}}
+    records = SimpleNamespace(plan=plan, studies={"s": replace(stored, cells=(cell,))})
+    assert not _difference(records, stored, cell.name)
+    assert _difference(records, load_study(path, source=text.format("hard")), cell.name)

@@ -163,7 +163,7 @@ def test_saved_numbers_are_supplied_and_saved_text_is_asked_for(tmp_path):
 @pytest.mark.preloaded("gymnasium")
 def test_a_checkpoint_without_digests_resumes_with_its_arguments(tmp_path):
     shutil.copy(RELEASED.with_name("bf64acce") / "env.py", tmp_path)
-    named = "--env py:env.py:Paid --env-arg word=/data/easy/a.csv --env-arg token=example".split()
+    named = ["--env", "py:env.py:Paid", "--env-arg", "word=/data/easy/a.csv", "--env-arg", "token=example"]
     resumed = record_of(tmp_path, "train", "--resume", RELEASED.with_name("9016447d") / "arguments.checkpoint", *named)
     assert resumed["curve"][-1]["training_return"] == 3 * len("/data/easy/a.csv")
 

@@ -74,8 +74,8 @@ def check_complete(source: str) -> None:
     def check(text: str, name: str) -> str:
         if OMITTED in text and name not in ("title", "left_out"):
             raise ValueError(
-                f"the file omits a value in '{text}': write it in, export it in a variable named {_VARIABLE_PREFIX}..., "
-                "or repeat the command that wrote the file, in the same working folder"
+                f"the file omits a value in '{text}': write it in, export it in a variable whose name begins with "
+                f"{_VARIABLE_PREFIX}, or repeat the command that wrote the file, in the same working folder"
             )
         return text
 

@@ -140,7 +140,9 @@ class Request:
 
     @property
     def line(self) -> str:
-        options = rewritten(dict(sorted(self.options.items())), tagging(self.given)) | {"budget": f"{self.budget_seconds:g}s"}
+        options = rewritten(dict(sorted(self.options.items())), tagging(self.given)) | {
+            "budget": f"{self.budget_seconds:g}s"
+        }
         if self.target_return is not None:
             options["target-return"] = self.target_return
         if self.worker_counts:
