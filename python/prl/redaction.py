@@ -174,8 +174,8 @@ def _texts_of_study(source: str) -> list[tuple[tuple[str, ...], str]]:
 
 def sparing_prose(rule: Rule, sources: Iterable[str]) -> Rule:
     """The rule, but not for the sentences that these studies have for their pages."""
-    prose = set()
-    others = set()
+    prose: set[str] = set()
+    others: set[str] = set()
     for source in sources:
         for keys, text in _texts_of_study(source):
             is_title_of_group = keys[0] == "groups" and keys[2:] == ("title",)

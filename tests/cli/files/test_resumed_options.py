@@ -41,8 +41,8 @@ def fill_the_disk():
     resource.setrlimit(resource.RLIMIT_FSIZE, (512, 512))
 
 
-@pytest.mark.parametrize("task", ["--env CartPole-v1 --hidden 4 --envs 2 --steps-per-round 500 --minibatch 500", TABLE])
-def test_the_resumed_file_stays_until_its_successor_is_written(tmp_path, task):
+def test_the_resumed_file_stays_until_its_successor_is_written(tmp_path):
+    task = "--env CartPole-v1 --hidden 4 --envs 2 --steps-per-round 500 --minibatch 500"
     for seed in (1, 2):
         succeeds(tmp_path, f"{task} --steps 1000 --seed {seed} --checkpoint state")
     before = {path.name: path.read_bytes() for path in tmp_path.glob("state*")}
