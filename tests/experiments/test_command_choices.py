@@ -15,7 +15,7 @@ from prl.study.command.process import Launch
 from prl.study.command.progress_files import ProgressFiles
 from prl.study.command.reports import Reports, read_events
 from prl.study.command.run import _anchored, _check_writer
-from prl.study.command.sources import best_source
+from prl.study.command.sources import best_source, check_factor
 
 PLAIN = "step,return\n", lambda index: f"{index}000,{index}.5\n"
 LOWER = "step,return\n", lambda index: f"{index}000,{-index}\n"
@@ -338,3 +338,16 @@ def test_a_file_that_a_process_of_the_run_holds_open_is_its_own(tmp_path, monkey
         with subprocess.Popen(["cat"], stdin=subprocess.PIPE, stdout=log):
             launch._sample_files()
     _check_writer(Reports(file=name), launch)
+
+
+def test_a_factor_is_not_applied_to_a_log_that_the_return_tag_has_chosen_instead(tmp_path):
+    write(tmp_path / "steps.csv", "step,return\n" + "".join(f"{n}000,{n}\n" for n in ITERATIONS))
+    write(tmp_path / "epochs.csv", "step,mine\n" + "".join(f"{n},{n}\n" for n in ITERATIONS))
+
+    def chosen(return_tag=""):
+        return best_source(Reports(), [partial(ProgressFiles(tmp_path, LAUNCH).read, "", 13, False)], return_tag)
+
+    check_factor(1000, chosen("mine"), chosen)
+    with pytest.raises(ValueError, match="--log-file") as error:
+        check_factor(1, chosen("mine"), chosen)
+    assert_asks(error, "steps.csv", "epochs.csv")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 from dataclasses import asdict, replace
 from pathlib import Path
 
@@ -21,7 +22,8 @@ from prl.study.running.freshness import write_json
 # The keys beside the options that decide how a configuration is run.
 _RUN_KEYS = ("first_seed", "timed", "turn_rounds", "copies", "hosts")
 # What a plan has in place of a secret or a path. A dot stands for the working folder of that time.
-_HIDDEN = re.compile(rf"{OMITTED}(?:#[0-9a-f]{{6}})?(?:\{{[^{{}}]*\}})*|(?<![^\s=:,])(\.)(?=[/\s]|$)")
+_HIDDEN = re.compile(rf"{OMITTED}(?:#[0-9a-f]{{3,6}})?(?:\{{[^{{}}]*\}})*|(?<![^\s=:,])(\.)(?=[/\s]|$)")
+_DIGEST = re.compile(rf"{OMITTED}#[0-9a-f]{{3}}\b")
 
 
 def _stored_name(study_file: Path, names: list[str]) -> str:
@@ -77,9 +79,12 @@ def _difference(records: RecordSet, edited: Study, name: str) -> str:
     if after is None:
         return "the file lacks that cell"
     shown = redacted(after)
+    in_file = _DIGEST.findall(redacted({"source": edited.source})["source"])
     changes = []
     for key in before | after:
-        if not _may_be(before.get(key, ""), after.get(key, "")):
+        stored = before.get(key, "")
+        has_other_digests = key.endswith("-arg") and any(tag not in in_file for tag in _DIGEST.findall(stored))
+        if has_other_digests or not _may_be(stored, after.get(key, "")):
             changes.append(f"{key} is {shown.get(key) or 'unset'} instead of {before.get(key) or 'unset'}")
     return "; ".join(changes)
 
@@ -91,7 +96,7 @@ def _check_same_runs(records: RecordSet, edited: Study) -> None:
         if was_run and (difference := _difference(records, edited, name)):
             raise ValueError(
                 f"{edited.path} does not describe the stored runs of {name} ({difference}): "
-                f"undo that edit, or measure it with `prl reproduce --study {edited.path}`"
+                f"undo that edit, or measure it with `prl reproduce --study {shlex.quote(str(edited.path))}`"
             )
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
@@ -13,6 +14,8 @@ from prl.records import REPEATED_COUNTS, UNKNOWN_UNIT
 from prl.study.command.reports import AMBIGUOUS_NUMBER, KNOWN, SB3_STEPS, STATED, Point, Reports
 
 Reader = Callable[[], Iterable[Reports | None]]
+# Logs of one unit may end at different counts, since they are written at different times.
+_SAME_COUNT_SHARE = 0.4
 
 
 def _preference(log: Reports, return_tag: str) -> tuple[bool, bool, bool]:
@@ -88,6 +91,23 @@ def best_source(
     if not best.return_tag(return_tag) and best.are_printed:
         best.warnings.append(f"no returns were found: give --return-tag one of {best.offered('ret|rew|score')}")
     return best
+
+
+def check_factor(factor: float, log: Reports, read_without_tag: Callable[[], Reports]) -> None:
+    """Raises ValueError if the factor may have been stated for another log, which prl reads without --return-tag."""
+    try:
+        other = read_without_tag()
+    except ValueError:
+        return  # Then prl has not asked for a factor.
+    if not log.counts or len(other.counts) < 2 or other.file == log.file:
+        return
+    last = max(log.counts)
+    last_of_other = max(other.counts)
+    if not any(math.isclose(count, last_of_other, rel_tol=_SAME_COUNT_SHARE) for count in (last, last * factor)):
+        raise ValueError(
+            f"{log.file or log.source} counts to {last:,.0f} and {other.file or other.source} to {last_of_other:,.0f}, "
+            "so --steps-factor fits only one of them: name that one with --log-file"
+        )
 
 
 def _arrives_for_each_worker(reports: Reports, workers: int | None) -> bool:
