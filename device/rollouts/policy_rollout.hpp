@@ -63,8 +63,6 @@ struct PolicyRollout {
     block.phase([&](const ThreadIndex& index, Own& own) { store(index, own); });
   }
 
-  // The parts of a step, of which device/rollouts/stepwise_rollout.hpp makes launches of their own.
-
   // Which environment a thread has, if it is active.
   PRL_HOST_DEVICE static std::int64_t environment(const ThreadIndex& index) {
     return static_cast<std::int64_t>(index.block) * Forward::kEnvironments + index.thread;

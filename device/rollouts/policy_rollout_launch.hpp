@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <stdexcept>
 #include <string>
 #include <type_traits>
@@ -40,7 +39,6 @@ class PolicyRolloutLaunch final : public PolicyRolloutRun {
     if constexpr (kIsWide) rollout_.forward.weights = weights_.data();
     rollout_.out = place_segment(shape_, floats_.data(), ends_.data());
     rollout_.first_step = setting.resumed != nullptr ? setting.resumed->steps : 0;
-    if (setting.launches == RolloutLaunches::kEachStep) between_.emplace(setting.environments);
     place_.template require_shared_memory<WholeSegment<E, Forward>>(rollout_.forward.shared_bytes());
     start_environments(setting);
   }
@@ -60,11 +58,8 @@ class PolicyRolloutLaunch final : public PolicyRolloutRun {
       const WeightPacking packing{rollout_.forward.network, parameters_.data(), weights_.data()};
       place_.for_threads(static_cast<std::int64_t>(wide_weight_words(packing.network)), packing);
     }
-    if (between_) {
-      collect_by_steps();
-    } else {
-      for_environment_blocks(WholeSegment<E, Forward>{{}, rollout_});
-    }
+    const std::int32_t blocks = covering_blocks(shape_.environments, Forward::kEnvironments);
+    place_.for_blocks(blocks, rollout_.forward.shared_bytes(), WholeSegment<E, Forward>{rollout_});
     rollout_.first_step += static_cast<std::uint64_t>(shape_.steps);
     return place_.stop();
   }
@@ -116,23 +111,6 @@ class PolicyRolloutLaunch final : public PolicyRolloutRun {
   template <typename T>
   using Buffer = typename Place::template Buffer<T>;
 
-  // What stands between the launches of a step.
-  struct Between {
-    explicit Between(int environments)
-        : heads(area(environments, PolicyRollout<E, Forward>::kHeadSize)),
-          values(area(environments, 1)),
-          rewards(area(environments, 1)),
-          ends(area(environments, 1)),
-          cut(area(environments, 1)) {}
-    BetweenLaunches view() { return {heads.data(), values.data(), rewards.data(), ends.data(), cut.data()}; }
-
-    Buffer<float> heads;
-    Buffer<float> values;
-    Buffer<float> rewards;
-    Buffer<std::uint8_t> ends;
-    Buffer<std::uint8_t> cut;
-  };
-
   void start_environments(const PolicyRolloutSetting& setting) {
     place_.for_threads(setting.environments, FirstEpisodes<E>{rollout_.environments, rollout_.first_step});
     if (setting.stagger_resets) elapsed_.from_host(stagger_offsets(setting.environments, E::kTimeLimit).data());
@@ -140,21 +118,6 @@ class PolicyRolloutLaunch final : public PolicyRolloutRun {
     const KeptEnvironments kept = KeptEnvironments::from(*setting.resumed);
     states_.from_host(kept.states.data());
     elapsed_.from_host(kept.elapsed.data());
-  }
-
-  template <typename Body>
-  void for_environment_blocks(const Body& body) {
-    const std::int32_t blocks = covering_blocks(shape_.environments, Forward::kEnvironments);
-    place_.for_blocks(blocks, rollout_.forward.shared_bytes(), body);
-  }
-
-  void collect_by_steps() {
-    const StepwiseRollout<E, Forward> stepwise{rollout_, between_->view()};
-    for (std::int32_t t = 0; t < shape_.steps; ++t) {
-      for_environment_blocks(PartOfStep<E, Forward, StepPart::kNetworks>{{}, stepwise, t});
-      for_environment_blocks(PartOfStep<E, Forward, StepPart::kStep>{{}, stepwise, t});
-      for_environment_blocks(PartOfStep<E, Forward, StepPart::kFinish>{{}, stepwise, t});
-    }
   }
 
   template <typename Launch>
@@ -176,7 +139,6 @@ class PolicyRolloutLaunch final : public PolicyRolloutRun {
   Buffer<float> floats_;
   Buffer<std::uint8_t> ends_;
   EpisodeTally<Place> episodes_;
-  std::optional<Between> between_;
   PolicyRollout<E, Forward> rollout_;
   TimeMajorSegment on_host_;
 };

@@ -14,7 +14,7 @@ std::unique_ptr<PolicyRolloutRun> policy_rollouts_on_device(const PolicyRolloutS
   const CudaDeviceAnswer answer = find_cuda_device();
   if (!answer.device) throw DeviceError(answer.reason);
   const auto check_memory = [&](const SegmentShape& shape, int state_size) {
-    const std::size_t each = rollout_bytes_per_environment(shape, setting.launches, state_size, layout.spec.head_size);
+    const std::size_t each = rollout_bytes_per_environment(shape, state_size);
     require_rollout_memory(setting, each, network_bytes, answer.device->free_bytes);
   };
   return make_policy_rollouts<CudaPlace>(setting, layout, check_memory);

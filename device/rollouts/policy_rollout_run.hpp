@@ -15,17 +15,12 @@
 
 namespace prl {
 
-// What is one launch: a segment, the policy inside (device/rollouts/policy_rollout.hpp), or each part of a step, the policy
-// outside (device/rollouts/stepwise_rollout.hpp). The bits are the same.
-enum class RolloutLaunches { kWholeSegment, kEachStep };
-
 struct PolicyRolloutSetting {
   std::string_view environment;
   std::uint64_t seed = 0;
   int environments = 0;
   int steps = 0;                  // of a segment
   bool cut_observations = false;  // whether segments keep what bootstrap values belong to
-  RolloutLaunches launches = RolloutLaunches::kWholeSegment;
   std::optional<double> solved_return = std::nullopt;  // what ended_episodes() looks for
   const EnvironmentStates* resumed = nullptr;          // where the environments start; read by the constructor alone
   bool stagger_resets = false;

@@ -5,7 +5,6 @@
 
 #include "device/networks/wide_weights.hpp"
 #include "device/rollouts/policy_rollout.hpp"
-#include "device/rollouts/stepwise_rollout.hpp"
 
 namespace prl {
 
@@ -27,40 +26,17 @@ struct WeightPacking {
   }
 };
 
-// The blocks that a forward pass needs.
 template <Environment E, typename Forward>
-struct RolloutBlocks {
+struct WholeSegment {
   using Own = typename PolicyRollout<E, Forward>::Own;
   static constexpr std::int32_t kThreads = Forward::kThreads;
   static constexpr std::int32_t kBlocksAtOnce = Forward::kBlocksAtOnce;
-};
 
-template <Environment E, typename Forward>
-struct WholeSegment : RolloutBlocks<E, Forward> {
   PolicyRollout<E, Forward> rollout;
 
   template <typename Block>
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void run(Block& block) const {
     rollout.collect(block);
-  }
-};
-
-enum class StepPart : std::uint8_t { kNetworks, kStep, kFinish };
-
-template <Environment E, typename Forward, StepPart Part>
-struct PartOfStep : RolloutBlocks<E, Forward> {
-  StepwiseRollout<E, Forward> stepwise;
-  std::int32_t t = 0;
-
-  template <typename Block>
-  PRL_HOST_DEVICE PRL_DEVICE_INLINE void run(Block& block) const {
-    if constexpr (Part == StepPart::kNetworks) {
-      stepwise.networks(block);
-    } else if constexpr (Part == StepPart::kStep) {
-      block.phase([&](const ThreadIndex& index, auto& own) { stepwise.step(index, t, own); });
-    } else {
-      stepwise.finish(block, t);
-    }
   }
 };
 

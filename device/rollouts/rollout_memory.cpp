@@ -8,14 +8,10 @@
 
 namespace prl {
 
-std::size_t rollout_bytes_per_environment(SegmentShape shape, RolloutLaunches launches, int state_size, int head_size) {
+std::size_t rollout_bytes_per_environment(SegmentShape shape, int state_size) {
   shape.environments = 1;
-  std::size_t floats = static_cast<std::size_t>(state_size) + segment_floats(shape);
-  std::size_t bytes = sizeof(std::int32_t) + static_cast<std::size_t>(shape.steps);
-  if (launches == RolloutLaunches::kEachStep) {
-    floats += static_cast<std::size_t>(head_size) + 2;
-    bytes += 2;
-  }
+  const std::size_t floats = static_cast<std::size_t>(state_size) + segment_floats(shape);
+  const std::size_t bytes = sizeof(std::int32_t) + static_cast<std::size_t>(shape.steps);
   return floats * sizeof(float) + bytes;
 }
 

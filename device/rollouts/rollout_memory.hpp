@@ -7,9 +7,8 @@
 
 namespace prl {
 
-// Bytes that a run has on a device for each of its environments: state, a segment of its rows, and, where a step has
-// launches of its own, what lies between them.
-std::size_t rollout_bytes_per_environment(SegmentShape shape, RolloutLaunches launches, int state_size, int head_size);
+// Bytes that a run has on a device for each of its environments: its state, and a segment of its rows.
+std::size_t rollout_bytes_per_environment(SegmentShape shape, int state_size);
 
 // Throws DeviceError, one line that says how many environments there is room for, where `fixed_bytes` for the network
 // and the environments need more than is free; std::invalid_argument where a setting is below 1.

@@ -35,7 +35,6 @@ using prl::MountainCar;
 using prl::MountainCarContinuous;
 using prl::NetworkSpec;
 using prl::Pendulum;
-using prl::RolloutLaunches;
 using prl::ThreadOrder;
 
 constexpr int kEnvironments = 67;  // a full block and one of three environments
@@ -57,8 +56,8 @@ int count_of(const prl::TimeMajorSegment& segment, std::uint8_t end) {
       std::count_if(segment.ends, segment.ends + segment.rows(), [&](std::uint8_t ends) { return (ends & end) != 0; }));
 }
 
-// Two segments of `steps` steps: the kernel's body in either order of its threads, and launched step by step, has the
-// bits of the policy in half precision. Returns how many episodes ended.
+// Two segments of `steps` steps: the kernel's body in either order of its threads has the bits of
+// the policy in half precision. Returns how many episodes ended.
 template <typename E>
 int compare_segments(const NetworkSpec& spec, int steps) {
   const prl::NetworkLayout layout(spec);
@@ -68,13 +67,11 @@ int compare_segments(const NetworkSpec& spec, int steps) {
   prl::PolicyRolloutSetting setting{E::kName, prl::test::kRunSeed, kEnvironments, steps};
   const auto forwards = prl::policy_rollouts_on_host(setting, layout, ThreadOrder::kForwards);
   const auto backwards = prl::policy_rollouts_on_host(setting, layout, ThreadOrder::kBackwards);
-  setting.launches = RolloutLaunches::kEachStep;
-  const auto stepwise = prl::policy_rollouts_on_host(setting, layout, ThreadOrder::kBackwards);
   int ended = 0;
   for (int segment = 0; segment < 2; ++segment) {
     const prl::HostSegment expected({steps, kEnvironments, spec.observation_size, spec.action_size()});
     rollout.collect(policy, expected.view());
-    for (const auto& run : {&forwards, &backwards, &stepwise}) {
+    for (const auto& run : {&forwards, &backwards}) {
       (*run)->collect(parameters.data());
       REQUIRE(same_bits((*run)->segment(), expected.view()));
     }
@@ -251,22 +248,6 @@ TEST_CASE("A run says which arithmetic its networks have") {
   CHECK(arithmetic(256) == "fp16 operands, fp32 sums");
 }
 
-TEST_CASE("Narrow networks launched step by step have the bits of one launch") {
-  using E = Pendulum<float>;
-  const prl::NetworkLayout layout(prl::test::network_for<E>({64, 64}, false, Activation::kTanh));
-  const auto parameters = prl::test::random_parameters(layout);
-  prl::PolicyRolloutSetting setting{E::kName, prl::test::kRunSeed, 131, 101};
-  const auto whole = prl::policy_rollouts_on_host(setting, layout);
-  setting.launches = RolloutLaunches::kEachStep;
-  const auto stepwise = prl::policy_rollouts_on_host(setting, layout, ThreadOrder::kBackwards);
-  for (int segment = 0; segment < 2; ++segment) {
-    whole->collect(parameters.data());
-    stepwise->collect(parameters.data());
-    REQUIRE(same_bits(whole->segment(), stepwise->segment()));
-  }
-  CHECK(count_of(whole->segment(), prl::kTruncated) == 131);
-}
-
 TEST_CASE("Networks, sizes and memory that rollouts cannot have are refused in one line") {
   const auto refusal = [](const std::vector<int>& hidden, const prl::PolicyRolloutSetting& setting) {
     try {
@@ -289,10 +270,9 @@ TEST_CASE("Networks, sizes and memory that rollouts cannot have are refused in o
   // Pendulum-v1: a state of 2 floats and a count; rows of 3 + 1 + 4 floats and a byte.
   const prl::PolicyRolloutSetting large{"Pendulum-v1", 1, 1 << 20, 128};
   const std::size_t bytes =
-      prl::rollout_bytes_per_environment(prl::segment_shape<Pendulum<float>>(large), large.launches, 2, 1);
+      prl::rollout_bytes_per_environment(prl::segment_shape<Pendulum<float>>(large), 2);
   CHECK(bytes == 3 * 4 + 128 * (8 * 4 + 1));
-  CHECK(prl::rollout_bytes_per_environment({128, 1, 3, 1, true}, RolloutLaunches::kEachStep, 2, 1) ==
-        bytes + 128 * 3 * 4 + 3 * 4 + 2);
+  CHECK(prl::rollout_bytes_per_environment({128, 1, 3, 1, true}, 2) == bytes + 128 * 3 * 4);
   prl::require_rollout_memory(large, bytes, 1000, (bytes << 20) + 1000);
   std::string message;
   try {

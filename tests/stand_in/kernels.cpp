@@ -134,7 +134,7 @@ std::unique_ptr<PolicyRolloutRun> policy_rollouts_on_device(const PolicyRolloutS
                                                             const NetworkLayout& layout) {
   const NetworkSpec& spec = layout.spec;
   const SegmentShape shape{setting.steps, 1, spec.observation_size, spec.action_size(), setting.cut_observations};
-  const std::size_t bytes_each = rollout_bytes_per_environment(shape, setting.launches, 0, spec.head_size);
+  const std::size_t bytes_each = rollout_bytes_per_environment(shape, 0);
   require_rollout_memory(setting, bytes_each, 0, require_device().free_bytes);
   return std::make_unique<StandInRollouts>(policy_rollouts_on_host(setting, layout));
 }
