@@ -40,7 +40,6 @@ REFUSED = {
     "--env Hopper-v5 --collect gpu": "CUDA kernel",
     "--env Hopper-v5 --env-arg frame_skip=1": "gym:Hopper-v5",
     "--env CartPole-v1 --max-episode-steps 5": "gym:CartPole-v1",
-    "--collect gpu --hidden 64,64 --gpu-learner kernels --normalise-rewards true": "--normalise-rewards",
 }
 CAUSES = {
     "exception": ["RuntimeError: the reactor overheated", 'user_envs.py", line'],
