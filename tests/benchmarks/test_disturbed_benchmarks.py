@@ -25,7 +25,10 @@ SERIAL, THREADS, MPI = (
 
 
 def document_of(rows, rate=1.0):
-    return {"context": {}, "benchmarks": [{"name": row.name, "real_time": 1.0, "time_unit": "s", "steps/s": rate} for row in rows]}
+    return {
+        "context": {},
+        "benchmarks": [{"name": row.name, "real_time": 1.0, "time_unit": "s", "steps/s": rate} for row in rows],
+    }
 
 
 @pytest.mark.parametrize(("others", "marks"), [(never_rests, ["", "disturbed"]), (lambda now: now < 3, ["", ""])])

@@ -185,11 +185,15 @@ def test_a_disturbed_figure_stands_with_its_mark_in_every_file(tmp_path, monkeyp
     last_lines = "".join(printed.err.splitlines()[-2:])
     assert ("browser" in last_lines and "PRL_IGNORE_LOAD" in last_lines) != ignores_load
     out = tmp_path / "out"
-    assert "browser" in printed.out and "(disturbed)" in printed.out and "(disturbed)" in (out / "report.md").read_text()
+    assert (
+        "browser" in printed.out and "(disturbed)" in printed.out and "(disturbed)" in (out / "report.md").read_text()
+    )
     estimates = estimates_in(out)
     speedup = estimates["mine.run_speedup:whole-threads/whole-serial"]
     assert speedup["value"] > 0 and "browser" in str(speedup["faults"])
-    assert not estimates["mine.run_steps:whole-threads"]["faults"] + estimates["mine.run_seconds:whole-serial"]["faults"]
+    assert (
+        not estimates["mine.run_steps:whole-threads"]["faults"] + estimates["mine.run_seconds:whole-serial"]["faults"]
+    )
     with (out / "tables/mine/whole.whole_runs.csv").open() as table:
         assert [row["speedup_mark"] for row in csv.DictReader(table)] == ["", "disturbed"]
     with opened(out) as results:
@@ -216,6 +220,14 @@ def test_a_disturbed_seed_counts_for_learning_and_a_speed_comes_from_the_quiet_o
     speedup, to_target = busy["mine.speedup:g-two/g-serial"], busy["mine.held_seconds:g-two"]
     assert speedup["n"] == 2 and "browser" not in str(speedup["faults"])
     assert to_target["n"] == 3 and "browser" in str(to_target["faults"])
+
+    # A record of 0.8.0 has only the share of the load. Its figures stay as they were, and get the mark.
+    record = json.loads(path.read_text()) | {"other_load": 1.0, "steal": 0.0, "wall_seconds": 9.0}
+    del record["disturbed_by"]
+    path.write_text(json.dumps(record))
+    with opened(out) as results:
+        speedup = results.by_id("mine.speedup:g-two/g-serial")
+    assert speedup.value == quiet[speedup.id]["value"] and speedup.is_disturbed
 
 
 def test_the_estimates_of_a_renamed_configuration_go_with_its_records(tmp_path, no_drawing):

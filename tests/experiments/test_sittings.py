@@ -6,7 +6,6 @@ import os
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
-from types import SimpleNamespace
 
 import pytest
 from small_task import FinishedChild, small_task

@@ -199,7 +199,13 @@ def test_a_plan_with_its_studies_is_drawn_whole(tmp_path, name):
 @pytest.mark.parametrize(("name", "folder"), [("own_study", "."), ("commands", "commands")])
 def test_a_folder_of_the_last_release_keeps_its_estimates(tmp_path, name, folder):
     shutil.unpack_archive(STORED / f"9016447d/{name}.tar.xz", tmp_path)
-    released = {key: row["value"] for key, row in rows_in(tmp_path / folder).items()}
+    released = rows_in(tmp_path / folder)
     with opened(tmp_path / folder / "records") as results:
-        today = {row["id"]: row["value"] for row in estimates_document(results.records, results.estimates)["estimates"]}
-    assert released and {key: today.get(key) for key in released} == pytest.approx(released)
+        today = {estimate.id: estimate for estimate in results.estimates}
+        disturbed = set(results.records.disturbed)
+    assert released and released.keys() <= today.keys()
+    for key, row in released.items():
+        # These folders were measured under load with PRL_IGNORE_LOAD=1. A speed now comes from the quiet runs alone.
+        lost_runs = today[key].depends_on == "timing" and disturbed.intersection(row["cells"]) and not today[key].mark
+        if row["value"] is not None and not lost_runs:
+            assert today[key].value == pytest.approx(row["value"]), key

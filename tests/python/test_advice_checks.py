@@ -105,7 +105,9 @@ def test_a_machine_without_room_for_a_parallel_mode_gets_no_advice(advise, monke
     ScriptedLoad(monkeypatch, never_rests)
     found = advise()
     assert found["advised"] is None and answer.lacks_quiet_comparison(found) and "browser" in answer.text(found)
-    assert len(found["measured"]) > 1 and all(row["disturbed"] == (row["mode"] != "serial") for row in found["measured"])
+    assert len(found["measured"]) > 1 and all(
+        row["disturbed"] == (row["mode"] != "serial") for row in found["measured"]
+    )
 
 
 def test_load_that_comes_late_ends_the_race_and_is_said_first(advise, monkeypatch):

@@ -142,5 +142,6 @@ def status_of_load(results: Sequence[Result]) -> int:
     if not programs:
         return 0
     rows = [row for row in summarise(results) if not row.get("error_occurred")]
-    marks = [mark_of(row["estimate"]) for row in rows if "estimate" in row] or [DISTURBED_BY in row for row in rows]
-    return status_without_quiet(programs) if all(marks) else 0
+    speedups = [row["estimate"] for row in rows if "estimate" in row]
+    are_disturbed = all(map(mark_of, speedups)) if speedups else all(DISTURBED_BY in row for row in rows)
+    return status_without_quiet(programs) if are_disturbed else 0

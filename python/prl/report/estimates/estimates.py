@@ -270,7 +270,8 @@ class Estimates:
         sides, error = self._paired(
             declaration, [subject, rival], [self.records.runs[subject], self.records.runs[rival]]
         )
-        if kind_of(declaration.quantity).depends_on == "timing" and busy_programs(self.records, [subject, rival], sides):
+        is_timing = kind_of(declaration.quantity).depends_on == "timing"
+        if is_timing and busy_programs(self.records, [subject, rival], sides):
             return None
         above, below = sides[::-1] if declaration.inverse else sides
         quantity, _ = self._quantity(declaration, subject)

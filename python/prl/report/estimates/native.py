@@ -21,6 +21,7 @@ def native_speedups(records: RecordSet) -> dict[str, Measured]:
             continue
         for row in estimates.rows(declaration):
             over_serial = (records.cell(row.baseline) or {}).get("workers") == 1
-            if over_serial and row.basis == "native" and row.n >= FEWEST and not (row.oversubscribed or row.is_disturbed):
+            has_cores = not (row.oversubscribed or row.is_disturbed)
+            if over_serial and row.basis == "native" and row.n >= FEWEST and has_cores:
                 found.setdefault(row.subject, row)
     return found

@@ -233,7 +233,9 @@ def read_plan(folder: Path) -> Plan:
             _STEPS[version](plan, folder)
     except KeyError as error:
         raise RecordError(f"{path} is damaged (it lacks {error})") from error
-    return plan | {"schema_version": PLAN_VERSION} | ({"migrated": True} if plan["schema_version"] < PLAN_VERSION else {})
+    if plan["schema_version"] < PLAN_VERSION:
+        plan["migrated"] = True  # The report then keeps the estimates that it cannot compute again.
+    return plan | {"schema_version": PLAN_VERSION}
 
 
 def _tables_in(value: Any) -> list[dict[str, Any]]:

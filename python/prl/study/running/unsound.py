@@ -1,4 +1,4 @@
-"""Finished runs that should be repeated: other programs have disturbed their timing, or a lost worker their learning."""
+"""Finished runs to repeat: other programs have disturbed their timing, or a lost worker their learning."""
 
 from __future__ import annotations
 
