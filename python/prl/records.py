@@ -23,6 +23,7 @@ REPEATED_COUNTS = "repeated"
 # The newest version of each kind whose layout has changed. Its earlier versions still open.
 _NEWEST_VERSION = {
     "diagnosis": 2,
+    "hosts": 2,  # a training's record, with the link between its hosts
     "plan": PLAN_VERSION,
     "regression check": 2,
     "train": 2,

@@ -221,7 +221,9 @@ def _placeholder(value: str) -> str:
 
 def digest(value: str) -> str:
     """12 bits tell values apart, and are too few to confirm a guess. runner/io/redaction.cpp has the same ones."""
-    return f"{OMITTED}#{zlib.crc32(os.fsencode(value)) & 0xFFF:03x}"
+    # They would be enough to single out a PIN.
+    mask = 0xF if value.isascii() and value.isdecimal() else 0xFFF
+    return f"{OMITTED}#{zlib.crc32(os.fsencode(value)) & mask:03x}"
 
 
 def _placeholder_with_digest(value: str) -> str:

@@ -66,7 +66,9 @@ bool is_plain(const std::string& value) {
 
 std::string digest_in_place_of(std::string_view value) {
   const uLong checksum = crc32_z(0, reinterpret_cast<const Bytef*>(value.data()), value.size());
-  return fmt::format("{}#{:03x}", kOmitted, checksum & 0xfffU);
+  // 12 bits would be enough to single out a PIN.
+  const bool is_number = !value.empty() && value.find_first_not_of("0123456789") == kNotFound;
+  return fmt::format("{}#{:03x}", kOmitted, checksum & (is_number ? 0xfU : 0xfffU));
 }
 
 std::string_view without_spaces(std::string_view text) {

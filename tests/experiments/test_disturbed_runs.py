@@ -2,6 +2,7 @@
 
 import csv
 import json
+import shutil
 from dataclasses import replace
 from pathlib import Path
 
@@ -11,6 +12,7 @@ from scripted_load import ScriptedLoad, never_rests, two_in_six
 from small_task import FinishedChild, small_task, status_of, task_of
 
 from prl.measuring.turn_taking import TurnTaking
+from prl.report import difference
 from prl.report.records import load_records
 from prl.report.standard.whole_runs import trainings_of
 from prl.report.writing import opened, write_report
@@ -228,6 +230,28 @@ def test_a_disturbed_seed_counts_for_learning_and_a_speed_comes_from_the_quiet_o
     with opened(out) as results:
         speedup = results.by_id("mine.speedup:g-two/g-serial")
     assert speedup.value == quiet[speedup.id]["value"] and speedup.is_disturbed
+
+
+def test_load_changes_no_verdict_that_must_repeat_and_gives_no_remedy(tmp_path, no_drawing):
+    study = """
+    options = { env = "CartPole-v1", preset = "fast", steps = "8k" }
+    groups.g = { replicates = 3, cells = { serial = {}, two = { collect = "threads", workers = 2 } } }
+    [claim.works]
+    summary = "Two threads make progress"
+    findings = "They ran {speedup:g-two/g-serial} times as fast."
+    parts = [{ of = "speedup:g-two/g-serial", above = 1e-9 }]
+    """
+    assert status_of(*stopwatch_options(tmp_path, study)) == 0
+    quiet = tmp_path / "out"
+    busy = shutil.copytree(quiet, tmp_path / "busy")
+    for path in busy.glob("records/*g-two.*"):
+        path.write_text(json.dumps(json.loads(path.read_text()) | {"disturbed_by": ["browser"]}))
+    write_report(busy, busy)
+    verdicts = [json.loads((side / "verdicts.json").read_text())["claims"][0]["verdict"] for side in (quiet, busy)]
+    assert verdicts == ["confirmed", "inconclusive"]
+    assert difference.main([str(quiet), str(busy), "--strict"]) == 0
+    largest = ["largest" in (side / "tables/mine/g.overheads.csv").read_text() for side in (quiet, busy)]
+    assert largest == [True, False]
 
 
 def test_the_estimates_of_a_renamed_configuration_go_with_its_records(tmp_path, no_drawing):

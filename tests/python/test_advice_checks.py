@@ -105,6 +105,7 @@ def test_a_machine_without_room_for_a_parallel_mode_gets_no_advice(advise, monke
     ScriptedLoad(monkeypatch, never_rests)
     found = advise()
     assert found["advised"] is None and answer.lacks_quiet_comparison(found) and "browser" in answer.text(found)
+    assert not found["bottleneck"] and not found["more_environments"] and "prl train" not in answer.text(found)
     assert len(found["measured"]) > 1 and all(
         row["disturbed"] == (row["mode"] != "serial") for row in found["measured"]
     )

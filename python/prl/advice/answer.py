@@ -129,8 +129,6 @@ def _without_advice(found: Record) -> Section:
 
 
 def _advice(found: Record) -> Section:
-    if lacks_quiet_comparison(found):
-        return _without_advice(found)
     best = found["advised"]
     if best is None:
         best = found["this_machine"]["best"]
@@ -259,8 +257,10 @@ def opening(found: Record) -> list[Section]:
 
 
 def sections(found: Record) -> list[Section]:
+    if lacks_quiet_comparison(found):
+        return _with_usual_names([*_doubts(found), _without_advice(found)])
     if found.get("kind") == "trainer advice":
-        return [*_doubts(found), *([_without_advice(found)] if lacks_quiet_comparison(found) else _for_trainer(found))]
+        return [*_doubts(found), *_for_trainer(found)]
     made = []
     if offer := found.get("shared_processes"):
         made.append(_shared_processes(offer))

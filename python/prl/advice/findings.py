@@ -39,9 +39,11 @@ def _largest_work(workload: Workload) -> str:
 
 
 def _losses(race: Race, mode: Candidate) -> Record | None:
-    """None for the serial run, and where a launch has no accounting."""
+    """None for the serial run, for disturbed timings, and where a launch has no accounting."""
     runs = race.records.get(mode, [])
     serial = race.records.get(SERIAL, [])
+    if race.disturbed & {mode, SERIAL}:
+        return None
     if not runs or not serial or not all(can_explain(run, serial[0]) for run in runs):
         return None
     losses = losses_of(runs, race.ratio(mode, SERIAL).value, serial)
@@ -132,7 +134,8 @@ def advise(question: Question) -> Record:
     # The leader is launched again here, so it can still fail and lose its place.
     sharing_share = _EXACT_SHARE if question.target is None else soonest.SHARING_SHARE
     offers = {race.leader(): sharing.offer(question, workload, race, sharing_share)} if decided else {}
-    changing_learning = soonest.changing_learning(question, workload, modes, race, decided)
+    is_disturbed = not decided and bool(problem.disturbed_by)
+    changing_learning = {} if is_disturbed else soonest.changing_learning(question, workload, modes, race, decided)
     measured = _measured(question, workload, race)
     too_small = len(race.speeds.get(SERIAL, ())) < FEWEST_LAUNCHES
     errors = [
@@ -142,7 +145,7 @@ def advise(question: Question) -> Record:
         "schema_version": 1,
         "kind": "advice",
         "workload": asdict(workload),
-        "bottleneck": _largest_work(workload),
+        "bottleneck": None if is_disturbed else _largest_work(workload),
         "target_return": question.target,
         "advised": next(row for row in measured if row["mode"] == race.leader().mode.label) if decided else None,
         "measured": sorted(measured, key=lambda row: -row["speedup"]["value"]),

@@ -9,6 +9,7 @@ from itertools import cycle, groupby
 
 from prl.advice.answer import heading, is_code, sections
 from prl.advice.phrases import Section
+from prl.measuring.load_guard import DISTURBED
 from prl.modes import with_usual_names
 from prl.records import Record
 from prl.report.figures import Figure
@@ -34,7 +35,7 @@ def scaling_curve(found: Record) -> Canvas:
     for marker, row in zip(cycle("osD^v<>PX"), found["measured"]):
         rival = row.get("speed_over_leader") if row["mode"] != "serial" else None
         gain = advised * rival["value"] if advised and rival else row["speedup"]["value"]
-        label = f"measured: {with_usual_names(row['mode'])}"
+        label = f"{DISTURBED if row.get('disturbed') else 'measured'}: {with_usual_names(row['mode'])}"
         axes.plot(row["workers"], gain, marker, color=BLACK, fillstyle="none", label=label)
     axes.set_xscale("log", base=2)
     axes.set_xticks(workers, [str(count) for count in workers])

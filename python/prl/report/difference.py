@@ -25,6 +25,7 @@ from typing import Any
 
 from prl.errors import Error
 from prl.measuring.estimates import half_width
+from prl.measuring.load_guard import DISTURBED
 from prl.report import numbers
 from prl.report.claims import Group, verdicts_document
 from prl.report.estimates.export import declared_estimates
@@ -66,12 +67,17 @@ def _is_single_pair(estimate: Measured) -> bool:
 
 
 def _differing(pairs: Iterable[FigurePair]) -> list[FigurePair]:
-    repeated = [pair for pair in pairs if not any(map(_is_single_pair, pair))]
+    repeated = [pair for pair in pairs if not any(_is_single_pair(side) or side.is_disturbed for side in pair)]
     return [pair for pair in repeated if figures_differ(*pair) or _moved_far(*pair)]
 
 
+def _is_disturbed(claim: Claim) -> bool:
+    return any(row["reason"] == DISTURBED for row in claim["evidence"])
+
+
 def _changed(pairs: Iterable[ClaimPair]) -> list[ClaimPair]:
-    return [(a, b) for a, b in pairs if a["verdict"] != b["verdict"]]
+    quiet = [pair for pair in pairs if not any(map(_is_disturbed, pair))]
+    return [(a, b) for a, b in quiet if a["verdict"] != b["verdict"]]
 
 
 def _in_both(a: Mapping[str, Any], b: Mapping[str, Any]) -> list[tuple[Any, Any]]:

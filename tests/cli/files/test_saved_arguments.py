@@ -6,7 +6,7 @@ import pytest
 from program import ROOT, read_json, run, train
 from workloads import evaluated, training_words
 
-from prl.redaction import redacted
+from prl.redaction import digest, redacted
 
 pytestmark = pytest.mark.preloaded("gymnasium", shared=True)
 
@@ -21,10 +21,14 @@ PRIVATE = (
     f"maps=['{ROOT}/a.map']",
     "wandbKey=hush",
     "dbPw=hush",
+    "hf_token_read=hush",
+    "key1=hush",
+    "pin_code=20481024",
+    "endpoint=far.example",
     "anything=Zq7hush91x",
     "hook=https://localhost/services/hush?sig=hush",
 )
-HARMLESS = ("keyboard=qwertz", "max_tokens=7", "use_auth=true", "key=2")
+HARMLESS = ("keyboard=qwertz", "max_tokens=7", "token_dim=1024", "use_auth=true", "key=2")
 
 
 def given(*arguments):
@@ -84,6 +88,10 @@ def test_omitted_values_stay_distinct(tmp_path, argument):
     moved = train(tmp_path, ENV, hard, "--rounds 2 --resume state --allow-changed-args true")
     assert moved["configuration"]["environment_arguments"] != first["configuration"]["environment_arguments"]
     assert train(tmp_path, ENV, easy.replace("old", "new"), "--rounds 2 --resume state")["counts"]["rounds"] == 2
+
+
+def test_the_digest_of_a_pin_leaves_hundreds_of_guesses():
+    assert sum(digest(str(pin)) == digest("4711") for pin in range(1000, 10_000)) > 500
 
 
 @pytest.mark.parametrize("option", ["", "--no-steps"])

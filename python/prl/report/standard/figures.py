@@ -230,7 +230,10 @@ def learning_figure(group: Group) -> Canvas | None:
                 look = {"color": colours[cell.label], "linestyle": dashes, "marker": marker, "markersize": 4}
                 look["markevery"] = (0.2 * (place + 0.5) / len(cells), 0.2)
                 look["zorder"] = 2 + DASHES.index(dashes) / 10  # A solid line on top would hide the others.
-                look["label"] = _label(cell.title, caveats.of_learning(group, cell))
+                notes = caveats.of_learning(group, cell)
+                if len(across) > 1 and cell.name in group.records.disturbed:
+                    notes.append("seconds disturbed")
+                look["label"] = _label(cell.title, notes)
                 _draw_seeds(axes, runs, axis, key, look)
             targets = {cell.target for cell in cells} - {None} if key != "error" else set()
             if len(targets) == 1:

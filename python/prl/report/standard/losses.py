@@ -14,9 +14,13 @@ def ideal(cell: Cell) -> int | None:
     return losses_in(cell.estimates).ideal if has_losses(cell.estimates) else None
 
 
+def _is_timed_quietly(cell: Cell) -> bool:
+    return has_losses(cell.estimates) and not cell.estimates["speedup"].is_disturbed
+
+
 def largest(group: Group, cell: Cell) -> dict[str, float]:
     """The largest overhead with its size, and the second one too unless the paired runs agree on the first."""
-    if not has_losses(cell.estimates):
+    if not _is_timed_quietly(cell):
         return {}
     losses = losses_in(cell.estimates)
     first, second, *_ = sorted(losses.sizes, key=losses.sizes.__getitem__, reverse=True)
@@ -27,6 +31,8 @@ def largest(group: Group, cell: Cell) -> dict[str, float]:
 
 
 def who_waits(cell: Cell) -> str:
+    if not _is_timed_quietly(cell):
+        return ""
     runs = list(cell.runs.values())
     if actors_wait_for_each_other(runs):
         return "all, for the slowest actor"
@@ -35,7 +41,7 @@ def who_waits(cell: Cell) -> str:
 
 def remedy_for(cell: Cell) -> str:
     """The options that reduce the largest overhead, or ''."""
-    if not has_losses(cell.estimates):
+    if not _is_timed_quietly(cell):
         return ""
     runs = list(cell.runs.values())
     return remedy(largest_cause(losses_in(cell.estimates), runs), runs)
