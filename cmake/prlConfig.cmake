@@ -12,3 +12,6 @@ find_dependency(fmt)
 find_dependency(tomlplusplus)
 find_dependency(ZLIB)
 include(${CMAKE_CURRENT_LIST_DIR}/prlTargets.cmake)
+
+# A program looks in a folder lib beside or above it for the library that keeps mpirun on the loopback interface.
+configure_file(${CMAKE_CURRENT_LIST_DIR}/../../libprl_loopback.so ${CMAKE_BINARY_DIR}/lib/libprl_loopback.so COPYONLY)

@@ -14,6 +14,7 @@ import pytest
 from program import PRL, ROOT
 from small_task import status_of
 
+from prl.redaction import OMITTED
 from prl.report.render.html import title_and_body
 from prl.report.render.markdown import code_block
 from prl.report.render.terminal import terminal_text
@@ -73,5 +74,8 @@ def test_a_studys_pages_and_tables_have_the_command_that_ran(tmp_path, monkeypat
     in_csv = [cell for table in tables for row in table for cell in row if cell.startswith("python3")]
     assert in_terminal and len(in_html) > 1 and len(in_csv) > 3
     for command in (*in_terminal, *in_html, *in_csv):
-        assert words_in_bash(command) == list(map(os.path.expanduser, words))
+        shown = words_in_bash(command)
+        for word, given in zip(shown, words, strict=True):
+            assert word == os.path.expanduser(given) or re.fullmatch(f"{OMITTED}#[0-9a-f]+", word)
+        assert shown[-2] == "build/prl" and script not in shown
     assert "x--&gt;&lt;i&gt;" in page and "<i>" not in page

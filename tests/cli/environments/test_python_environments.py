@@ -94,7 +94,9 @@ def test_arguments_keep_their_types_and_the_command_line_has_the_last_word(tmp_p
         **{"slippery": False, "shape": [2, 3], "text": "a, 'b'=$(c) é", "empty": ""},
     }
     assert isinstance(received["rate"], float)
-    assert shlex.split(read_json(tmp_path / "record.json")["command"]) == ["prl", *words]
+    recorded = shlex.split(read_json(tmp_path / "record.json")["command"])
+    omitted = [word for word, kept in zip(["prl", *words], recorded, strict=True) if word != kept]
+    assert omitted == [given[3]]
 
 
 @pytest.mark.preloaded(None)
