@@ -169,3 +169,20 @@ def test_threads_on_one_cpu_are_seen_to_run_there_and_to_wait():
             child.stdout.readline()
         threads.stop()
     assert threads.seconds_by_cpu[cpu] > 0.2 and threads.waiting_seconds > 0.2
+
+
+@pytest.mark.parametrize(
+    ("others", "cores", "names"),
+    [
+        (never_rests, 2, ["browser"]),
+        (never_rests, 1, []),
+        (lambda now: float(now % 0.1 < 0.005), 2, []),
+        (lambda _: 0.03, 2, []),
+    ],
+    ids=["never rests", "leaves a core", "brief services", "idle"],
+)
+def test_turns_that_are_too_short_to_judge_are_judged_together(monkeypatch, others, cores, names):
+    ScriptedLoad(monkeypatch, others, seconds=0.01)
+    turns = [load_guard.GUARD.once(lambda: None, cores) for _ in range(50)]
+    assert not any(turn.disturbed_by for turn in turns)
+    assert load_guard.disturbers_of_turns(turns) == names

@@ -13,8 +13,9 @@ import os
 import sys
 import time
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
+from typing import Any
 
 from prl.machine_load import TimingWatch, Usage
 
@@ -29,6 +30,7 @@ _MOST_LOST_CORES = 0.1
 # A host takes a little from every virtual machine, and more from modes whose threads often sleep and wake.
 _MOST_STEAL = 0.2
 _LEAST_LOST_SECONDS = 0.025  # an idle system's services take less at a time
+_MOST_LOST_SHARE = 0.03  # of a launch's timed seconds, in its disturbed turns
 _LOOK_SECONDS = 0.25
 _FIRST_PATIENCE_SECONDS = 20.0
 _MOST_PATIENCE_SECONDS = 60.0
@@ -74,7 +76,7 @@ class Timing[Result]:
 
     result: Result
     usage: Usage
-    lost_seconds: float  # 0 unless it was disturbed
+    lost_seconds: float  # also if they were too few to call it disturbed
     disturbed_by: tuple[str, ...]
 
     @property
@@ -84,19 +86,35 @@ class Timing[Result]:
 
 def _seconds_lost_to_programs(usage: Usage, cores: int) -> float:
     lost_cores = usage.lost_cores(cores)
-    seconds = min(1.0, lost_cores) * usage.seconds
-    return seconds if lost_cores > _MOST_LOST_CORES and seconds > _LEAST_LOST_SECONDS else 0.0
+    return min(1.0, lost_cores) * usage.seconds if lost_cores > _MOST_LOST_CORES else 0.0
+
+
+def _disturbers(seconds: float, lost_seconds: float, stolen_seconds: float, programs: Sequence[str]) -> tuple[str, ...]:
+    if os.environ.get(ASSUMING_VARIABLE):
+        return ()
+    if lost_seconds > max(_MOST_LOST_CORES * seconds, _LEAST_LOST_SECONDS):
+        return tuple(programs[:_MOST_NAMES]) or (_UNSEEN,)
+    return (_HOST,) if stolen_seconds > max(_MOST_STEAL * seconds, _LEAST_LOST_SECONDS) else ()
 
 
 def _judged[Result](result: Result, usage: Usage, cores: int) -> Timing[Result]:
-    if os.environ.get(ASSUMING_VARIABLE):
-        return Timing(result, usage, 0.0, ())
-    if seconds := _seconds_lost_to_programs(usage, usage.needed_cores(cores)):
-        return Timing(result, usage, seconds, usage.programs[:_MOST_NAMES] or (_UNSEEN,))
+    lost_seconds = _seconds_lost_to_programs(usage, usage.needed_cores(cores))
     stolen_seconds = usage.steal * usage.seconds
-    if usage.steal > _MOST_STEAL and stolen_seconds > _LEAST_LOST_SECONDS:
-        return Timing(result, usage, stolen_seconds, (_HOST,))
-    return Timing(result, usage, 0.0, ())
+    names = _disturbers(usage.seconds, lost_seconds, stolen_seconds, usage.programs)
+    return Timing(result, usage, stolen_seconds if names == (_HOST,) else lost_seconds, names)
+
+
+def disturbers_of_turns(turns: Iterable[Timing[Any]]) -> list[str]:
+    """The programs that have disturbed a launch, unless they took only a small share of its time."""
+    timings = sorted(turns, key=lambda timing: timing.lost_seconds, reverse=True)
+    seconds = sum(timing.usage.seconds for timing in timings)
+    if sum(timing.lost_seconds for timing in timings if timing.disturbed_by) > _MOST_LOST_SHARE * seconds:
+        return list(dict.fromkeys(name for timing in timings for name in timing.disturbed_by))
+    # A short turn loses too little to be judged by itself, so the turns are also judged as one timing.
+    lost_seconds = sum(timing.lost_seconds for timing in timings)
+    stolen_seconds = sum(timing.usage.steal * timing.usage.seconds for timing in timings)
+    programs = dict.fromkeys(name for timing in timings if timing.lost_seconds for name in timing.usage.programs)
+    return list(_disturbers(seconds, lost_seconds, stolen_seconds, list(programs)))
 
 
 def _unlimited() -> float:
@@ -133,7 +151,7 @@ class LoadGuard:
 
     def is_quiet(self, cores: int) -> bool:
         """Whether other programs left so many cores free at the latest reading."""
-        return not self._latest or not _seconds_lost_to_programs(self._latest, cores)
+        return not self._latest or _seconds_lost_to_programs(self._latest, cores) <= _LEAST_LOST_SECONDS
 
     def wait(self, cores: int, seconds_left: SecondsLeft = _unlimited) -> bool:
         """Waits until other programs leave so many cores free. Returns False if it gives up."""

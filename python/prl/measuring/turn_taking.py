@@ -18,7 +18,7 @@ from typing import Any
 
 from prl.launcher import BenchmarkError
 from prl.measuring import load_guard
-from prl.measuring.load_guard import SecondsLeft, Timing, ignores_load
+from prl.measuring.load_guard import SecondsLeft, Timing, disturbers_of_turns, ignores_load
 from prl.measuring.series import Series, order_of_pass
 from prl.measuring.warm import WarmProgram
 from prl.memory import available_bytes
@@ -28,7 +28,6 @@ REPETITIONS = -1  # in place of the rounds of a turn: a turn is one repetition o
 _MEMORY_SHARE = 1 / 3
 # A run that has finished its rounds may write its record even if the time limit has passed.
 _ENDING_SECONDS = 10.0
-_MOST_LOST_SHARE = 0.03  # of a launch's timed seconds
 # A line of `--progress plain` (runner/cli/progress.cpp).
 _PROGRESS = re.compile(r"^round \S+ +(\d+) steps +\d+ steps/s(.*?) +\S+ left$", re.MULTILINE)
 
@@ -54,12 +53,7 @@ class Launch:
 
     @property
     def disturbed_by(self) -> list[str]:
-        """The programs that have disturbed its turns, unless they took only a small share of its time."""
-        timings = sorted(self.timings.values(), key=lambda timing: timing.lost_seconds, reverse=True)
-        lost_seconds = sum(timing.lost_seconds for timing in timings)
-        if lost_seconds <= _MOST_LOST_SHARE * sum(timing.usage.seconds for timing in timings):
-            return []
-        return list(dict.fromkeys(name for timing in timings for name in timing.disturbed_by))
+        return disturbers_of_turns(self.timings.values())
 
     @property
     def needs_repeat(self) -> bool:
