@@ -159,10 +159,12 @@ def test_only_the_disturbed_turn_of_a_whole_training_is_replaced(tmp_path, monke
     assert (rows, rows_again, record["disturbed_by"]) == (2, 1, [])
     assert [seconds for _, seconds in record["turns"]["spans"]] == [*spans[:2], spans_again[2], *spans[3:]]
     rounds = first["seconds"]["rounds"]
+    share = first["seconds"]["workers"][0]["collect"] / sum(entry["total"] for entry in rounds)
     rounds[2:4] = again["seconds"]["rounds"][2:4]
     assert record["seconds"]["rounds"] == rounds
     assert record["steps_per_second"] == pytest.approx(640 / sum(entry["total"] for entry in rounds))
     assert record["seconds"]["learn"] == pytest.approx(sum(entry["learn"] for entry in rounds))
+    assert record["seconds"]["workers"][0]["collect"] == pytest.approx(share * 640 / record["steps_per_second"])
 
 
 @pytest.mark.parametrize("turn_seconds", [0.2, 0.7])

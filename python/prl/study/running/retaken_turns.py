@@ -1,7 +1,7 @@
 """Replaces the disturbed turns of a run by the same turns of a second launch.
 
 A training cannot go back, but a second launch of its seed does the same rounds in each turn. All other turns stay those
-that the run took beside its baseline. So every row still does all of its work, and every second is a measured one.
+that the run took beside its baseline. So every row still does all of its work, and every round's time is measured.
 """
 
 from __future__ import annotations
@@ -23,8 +23,12 @@ def _replace_rounds(record: Record, again: Record, rounds: slice) -> None:
     old, new = seconds["rounds"][rounds], again["seconds"]["rounds"][rounds]
     for phase in _PHASES:
         seconds[phase] += sum(entry[phase] for entry in new) - sum(entry[phase] for entry in old)
+    first_total = sum(entry["total"] for entry in seconds["rounds"])
     seconds["rounds"][rounds] = new
     total = sum(entry["total"] for entry in seconds["rounds"])
+    # A worker reports only its sum, so it keeps its share of the rounds' time.
+    for worker in seconds.get("workers", ()):
+        worker["collect"] *= total / first_total
     record["steps_per_second"] = record["counts"]["environment_steps"] / total
 
 
