@@ -33,6 +33,7 @@ class Figure:
                 if not axes.has_data() and not axes.get_xlabel():
                     axes.remove()  # a grid's last row may have panels to spare
             if warning:
-                canvas.drawing.text(0.01, -0.01, warning, va="top", fontsize=9, style="italic")
+                # A legend moves to the lower edge of all that is saved, so it would cover a line below the figure.
+                canvas.drawing.text(0.01, 1.01, warning, va="bottom", fontsize=9, style="italic")
             forms = saved_forms(canvas.drawing, fit=canvas.fit)
         return {f"figures/{self.name}.{suffix}": content for suffix, content in forms.items()}
