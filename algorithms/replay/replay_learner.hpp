@@ -26,7 +26,7 @@ class ReplayLearner : public Learner {
   virtual void draw(int shard, std::span<int> slots, std::span<float> numbers) = 0;
   // Takes the place of finish_update() for the only shard. A prioritised replay needs the batch's errors.
   virtual void count_update(std::span<const float> errors) = 0;
-  // For the priorities of new transitions, in place of the learner's own networks.
+  // The given function computes the priorities of new transitions, in place of the learner's own networks.
   virtual void compute_errors_with(const ErrorFunction& /*errors_of*/) {}
 };
 

@@ -52,7 +52,7 @@ class GpuLearner : public Learner {
   void keep(std::string name, torch::Tensor tensor);
   // Sends the parameters and the kept tensors, unless the device has them.
   void load_state();
-  // For work that writes the parameters, the tensors that are kept so far, the sums, and `others`.
+  // Makes `work` replayable. It may write the parameters, the tensors that are kept so far, the sums, and `others`.
   ReplayedWork replayed(std::string name, std::function<void()> work, NamedTensors others = {}) const;
 
   GpuQueue& queue() const { return *queue_; }

@@ -50,7 +50,7 @@ class GpuReplayLearner : public GpuLearner {
   // The CPU's wrapper writes new statistics of normalisation with a round's last update.
   void send_statistics();
 
-  // These may be replayed.
+  // The functions below may be called in replayed work.
   BatchTensors batch() const;
   torch::Tensor step_words() const { return inputs_.narrow(0, 0, kStepWords); }
   torch::Tensor numbers() const { return inputs_.slice(0, first_number_, first_record_); }

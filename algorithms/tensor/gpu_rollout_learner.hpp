@@ -55,7 +55,7 @@ class GpuRolloutLearner : public GpuLearner {
   void normalise();
   // Replaces the segment's values by `values`, and its bootstrap values by the network's.
   void take_own_values(const torch::Tensor& values);
-  // These two write advantages() and returns().
+  // Both estimators write advantages() and returns().
   void estimate_advantages(float lambda);
   void correct_by_vtrace(const torch::Tensor& log_ratios, const VtraceCoefficients& coefficients);
   void note_explained_variance(const torch::Tensor& values);

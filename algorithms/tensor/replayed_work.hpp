@@ -46,7 +46,7 @@ class ReplayedWork {
   int checks_left_;
 };
 
-// Of all such work in this process.
+// The counts of all replayed work in this process.
 struct GraphCounts {
   long replays = 0;    // beside those that were checks
   long fallbacks = 0;  // work that has stayed eager on a GPU

@@ -8,11 +8,11 @@
 
 namespace prl {
 
-// By the statistics in the flat `parameters`. An observation is the last dimension, and its images stay as they are.
+// Uses the statistics in the flat `parameters`. An observation is the last dimension, and its images stay as they are.
 torch::Tensor normalised_observations(const NetworkLayout& layout, const torch::Tensor& parameters,
                                       const torch::Tensor& observations);
 
-// By the variance of the discounted returns in the flat `parameters`.
+// Scales the rewards by the variance of the discounted returns, which is in the flat `parameters`.
 torch::Tensor normalised_rewards(const NetworkLayout& layout, const torch::Tensor& parameters,
                                  const torch::Tensor& rewards);
 
