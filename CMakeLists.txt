@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(parallel_rl VERSION 0.9.0 LANGUAGES C CXX
+project(parallel_rl VERSION 0.10.0 LANGUAGES C CXX
         DESCRIPTION "Benchmark and reproducibility suite for parallel reinforcement learning")
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 11)
