@@ -1,6 +1,7 @@
 // PPO's gradient of a minibatch in one kernel, which device/learning/ppo_gradient.hpp has for layers of 64 units.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include "core/rollouts/resident_rollouts.hpp"
@@ -9,6 +10,9 @@ namespace prl {
 
 // What a row adds to the diagnostics. The last term is 1 if its ratio is clipped.
 enum PpoTerm : std::uint8_t { kPolicyTerm, kValueTerm, kEntropyTerm, kDivergenceTerm, kClippedTerm, kPpoTerms };
+
+// A partial sum of the gradient begins at a multiple of 16 bytes.
+constexpr std::size_t partial_sum_floats(std::size_t parameter_count) { return (parameter_count + 3) / 4 * 4; }
 
 // All pointers are of the device's memory.
 struct FusedMinibatch {
@@ -19,7 +23,7 @@ struct FusedMinibatch {
   const float* advantages = nullptr;   // [size], normalised
   const float* parameters = nullptr;
   const float* clip = nullptr;         // one number, which a replayed launch must read again
-  float* partial_gradients = nullptr;  // [partial_sums(size)][parameter_count], written; their sum is the gradient
+  float* partial_gradients = nullptr;  // [partial_sums(size)][partial_sum_floats()]; their sum is the gradient
   float* terms = nullptr;              // [kPpoTerms][size], written
 };
 
@@ -28,7 +32,6 @@ class FusedPpoGradient {
   virtual ~FusedPpoGradient() = default;
 
   virtual std::int32_t partial_sums(std::int32_t size) const = 0;
-  // Launches must not overlap. Only one that is larger than all before it allocates.
   virtual void launch(const FusedMinibatch& minibatch, DeviceStream stream) = 0;
 };
 

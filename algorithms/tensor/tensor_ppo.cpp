@@ -50,8 +50,9 @@ class GpuPpo final : public GpuRolloutLearner {
             "PPO's estimate of advantages", [this] { prepare(); }, prepared_for_loss())) {
     if (correction_ != LagCorrection::kNone) require_cut_observations(segment().cut_observations.defined());
     if (fused_ == nullptr) return;
-    partial_gradients_ =
-        torch::zeros({fused_->partial_sums(minibatches_.most_rows()), weights().numel()}, queue().floats());
+    const auto floats = static_cast<std::int64_t>(partial_sum_floats(layout().parameter_count));
+    partial_gradients_ = torch::zeros({fused_->partial_sums(minibatches_.most_rows()), floats}, queue().floats())
+                             .narrow(1, 0, weights().numel());
   }
 
   int updates_due() const override { return minibatches_.updates(); }

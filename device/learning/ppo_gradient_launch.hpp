@@ -23,12 +23,12 @@ class PpoGradientLaunch final : public FusedPpoGradient {
   // There are no more blocks than run at the same time, and none without a tile.
   std::int32_t partial_sums(std::int32_t size) const override {
     const std::int32_t fitting = std::max(1, place_.most_blocks() / stacks());
-    return std::min(fitting, covering_blocks(size, kRolloutThreads));
+    return std::min(fitting, covering_blocks(size, kBlockRows));
   }
 
   void launch(const FusedMinibatch& minibatch, DeviceStream stream) override {
     const PpoGradient<E> gradient{network_, loss_, minibatch, partial_sums(minibatch.size)};
-    place_.for_blocks(gradient.slices * stacks(), PpoGradient<E>::kSharedBytes, gradient, stream);
+    place_.for_blocks(gradient.slices * stacks(), gradient.shared_bytes(), gradient, stream);
   }
 
  private:

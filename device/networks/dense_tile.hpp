@@ -1,11 +1,9 @@
-// A hidden layer for the 128 environments of a block, in its shared memory:
+// A hidden layer for the 64 rows of a block, in its shared memory:
 //
 //   y[j][row] = b[j] + sum over k of x[k][row] W[k][j],   k ascending, one fused multiply-add a term,
 //
-// which is core/numerics/matrix_product.hpp's chain, so outputs have the bits of the processor's policy. Each of 128 threads
-// computes 8 rows by 8 outputs in registers: 64 multiply-adds for 16 words, read as four quads. Its
-// rows and columns are two runs of four, 64 rows and 32 columns apart, so that the threads of a warp read neighbouring
-// quads, which no two banks of the memory collide in.
+// which is core/numerics/matrix_product.hpp's chain, so outputs have the bits of the processor's policy. Each of 128
+// threads computes 4 units of 8 rows in registers: 32 multiply-adds for 12 words, read as three quads.
 #pragma once
 
 #include <array>
@@ -19,21 +17,29 @@
 #include "device/platform/device_limits.hpp"
 #include "device/rollouts/rollout_network.hpp"
 
+// Unrolled eight times: the loads of a long loop then start well before their use, and its code stays small.
+#if defined(__CUDA_ARCH__)
+#define PRL_DEVICE_UNROLL_8 _Pragma("unroll 8")
+#else
+#define PRL_DEVICE_UNROLL_8
+#endif
+
 namespace prl {
 
-inline constexpr std::int32_t kRolloutThreads = 128;  // of a block, and its environments: rows
-inline constexpr std::int32_t kTileEdge = 8;
+inline constexpr std::int32_t kRolloutThreads = 128;  // of a block
+inline constexpr std::int32_t kBlockRows = 64;        // its environments, or its samples at a time
+// Activations lie as [unit][row]. A unit has a quad more than its rows, so that eight units lie in different banks.
+inline constexpr std::int32_t kUnitFloats = kBlockRows + 4;
+inline constexpr std::int32_t kLayerFloats = kRolloutWidth * kUnitFloats;
 
-using TileEdge = std::array<float, kTileEdge>;
-using DenseTile = std::array<TileEdge, kTileEdge>;  // [row][column]
+using Quad = std::array<float, 4>;
+using TileRows = std::array<float, 8>;
+using DenseTile = std::array<TileRows, 4>;  // [unit][row]
 
-// Where the halves of a thread's rows and columns begin.
-PRL_HOST_DEVICE constexpr std::int32_t tile_row(std::int32_t thread, std::int32_t half) {
-  return thread / 8 * 4 + half * kRolloutThreads / 2;
-}
-PRL_HOST_DEVICE constexpr std::int32_t tile_column(std::int32_t thread, std::int32_t half) {
-  return thread % 8 * 4 + half * kRolloutWidth / 2;
-}
+// Neighbouring threads share their rows, and every second one its units: a warp then reads its quads in two cycles
+// instead of four, and writes them without a bank conflict.
+PRL_HOST_DEVICE constexpr std::int32_t row_group(std::int32_t thread) { return thread / 2 % 8; }
+PRL_HOST_DEVICE constexpr std::int32_t first_unit(std::int32_t thread) { return (thread / 16 * 2 + thread % 2) * 4; }
 
 // Four floats at a multiple of 16 bytes, in one access on the device.
 PRL_HOST_DEVICE inline void load_quad(const float* from, float* to) {
@@ -48,62 +54,82 @@ PRL_HOST_DEVICE inline void load_quad(const float* from, float* to) {
   for (int n = 0; n < 4; ++n) to[n] = from[n];
 #endif
 }
-PRL_HOST_DEVICE inline void store_quad(float a, float b, float c, float d, float* to) {
+PRL_HOST_DEVICE inline void store_quad(const float* from, float* to) {
 #if defined(__CUDA_ARCH__)
-  *reinterpret_cast<float4*>(to) = make_float4(a, b, c, d);
+  *reinterpret_cast<float4*>(to) = make_float4(from[0], from[1], from[2], from[3]);
 #else
   require_quad_alignment(to);
-  to[0] = a;
-  to[1] = b;
-  to[2] = c;
-  to[3] = d;
+  for (int n = 0; n < 4; ++n) to[n] = from[n];
 #endif
 }
 
-// A thread's tile of the layer's products. `inputs`: [layer.inputs][kRolloutThreads], `parameters`: the flat buffer.
-PRL_HOST_DEVICE PRL_DEVICE_INLINE void multiply_tile(const DenseLayer& layer, const float* parameters,
-                                                     const float* inputs, std::int32_t thread, DenseTile& tile) {
-  const float* weights = parameters + layer.weight_offset;
-  TileEdge row;
-  TileEdge column;
+// A thread's rows of a unit are a quad in each half of the block's rows.
+PRL_HOST_DEVICE PRL_DEVICE_INLINE TileRows load_rows(const float* layer, std::int32_t unit, std::int32_t thread) {
+  const std::int32_t at = unit * kUnitFloats + row_group(thread) * 4;
+  TileRows rows;
+  load_quad(layer + at, rows.data());
+  load_quad(layer + at + kBlockRows / 2, rows.data() + 4);
+  return rows;
+}
+PRL_HOST_DEVICE PRL_DEVICE_INLINE void store_tile(const DenseTile& tile, std::int32_t thread, float* layer) {
+  std::int32_t at = first_unit(thread) * kUnitFloats + row_group(thread) * 4;
   PRL_DEVICE_UNROLL
-  for (std::int32_t half = 0; half < 2; ++half) {
-    load_quad(parameters + layer.bias_offset + tile_column(thread, half), column.data() + half * 4);
-  }
-  PRL_DEVICE_UNROLL
-  for (TileEdge& sums : tile) sums = column;
-  for (std::int32_t k = 0; k < layer.inputs; ++k) {
-    PRL_DEVICE_UNROLL
-    for (std::int32_t half = 0; half < 2; ++half) {
-      load_quad(inputs + k * kRolloutThreads + tile_row(thread, half), row.data() + half * 4);
-      load_quad(weights + k * kRolloutWidth + tile_column(thread, half), column.data() + half * 4);
-    }
-    PRL_DEVICE_UNROLL
-    for (std::size_t i = 0; i < kTileEdge; ++i) {
-      PRL_DEVICE_UNROLL
-      for (std::size_t j = 0; j < kTileEdge; ++j) tile[i][j] = multiply_add(row[i], column[j], tile[i][j]);
-    }
+  for (const TileRows& rows : tile) {
+    store_quad(rows.data(), layer + at);
+    store_quad(rows.data() + 4, layer + at + kBlockRows / 2);
+    at += kUnitFloats;
   }
 }
 
-// Applies the activation and writes the tile to `outputs`, [kRolloutWidth][kRolloutThreads].
-PRL_HOST_DEVICE PRL_DEVICE_INLINE void store_tile(Activation activation, std::int32_t thread, DenseTile& tile,
-                                                  float* outputs) {
+// tile[unit][row] += rows[row] weights[unit]
+PRL_HOST_DEVICE PRL_DEVICE_INLINE void add_outer_product(const TileRows& rows, const Quad& weights, DenseTile& tile) {
   PRL_DEVICE_UNROLL
-  for (TileEdge& row : tile) {
+  for (std::size_t j = 0; j < weights.size(); ++j) {
     PRL_DEVICE_UNROLL
-    for (float& x : row) x = activation == Activation::kTanh ? fast_tanh(x) : (x > 0.0F ? x : 0.0F);
+    for (std::size_t i = 0; i < rows.size(); ++i) tile[j][i] = multiply_add(rows[i], weights[j], tile[j][i]);
   }
+}
+
+template <std::int32_t kInputs>
+PRL_HOST_DEVICE PRL_DEVICE_INLINE DenseTile multiply_tile(const DenseLayer& layer, const float* parameters,
+                                                          const float* inputs, std::int32_t thread) {
+  const float* weights = parameters + layer.weight_offset + first_unit(thread);
+  Quad quad;
+  load_quad(parameters + layer.bias_offset + first_unit(thread), quad.data());
+  DenseTile tile;
   PRL_DEVICE_UNROLL
-  for (std::int32_t half = 0; half < 2; ++half) {
+  for (std::size_t j = 0; j < quad.size(); ++j) tile[j].fill(quad[j]);
+  PRL_DEVICE_UNROLL_8
+  for (std::int32_t k = 0; k < kInputs; ++k) {
+    load_quad(weights + k * kRolloutWidth, quad.data());
+    add_outer_product(load_rows(inputs, k, thread), quad, tile);
+  }
+  return tile;
+}
+
+PRL_HOST_DEVICE PRL_DEVICE_INLINE void activate(Activation activation, DenseTile& tile) {
+  const auto apply = [&](const auto& function) {
     PRL_DEVICE_UNROLL
-    for (std::int32_t j = 0; j < kTileEdge; ++j) {
-      float* to = outputs + (tile_column(thread, j / 4) + j % 4) * kRolloutThreads + tile_row(thread, half);
-      const auto i = static_cast<std::size_t>(half) * 4;
-      const auto column = static_cast<std::size_t>(j);
-      store_quad(tile[i][column], tile[i + 1][column], tile[i + 2][column], tile[i + 3][column], to);
+    for (TileRows& rows : tile) {
+      PRL_DEVICE_UNROLL
+      for (float& x : rows) x = function(x);
     }
-  }
+  };
+  if (activation == Activation::kTanh) return apply([](float x) { return fast_tanh(x); });
+  apply([](float x) { return x > 0.0F ? x : 0.0F; });
+}
+
+// A thread's tile of the activations of hidden layer `l` of a stack, whose first layer has kObservations inputs.
+// `parameters`: the flat buffer.
+template <std::int32_t kObservations>
+PRL_HOST_DEVICE PRL_DEVICE_INLINE DenseTile hidden_tile(const RolloutNetwork& network, std::size_t stack,
+                                                        std::int32_t l, const float* parameters, const float* inputs,
+                                                        std::int32_t thread) {
+  const DenseLayer& layer = network.stacks[stack][static_cast<std::size_t>(l)];
+  DenseTile tile = l == 0 ? multiply_tile<kObservations>(layer, parameters, inputs, thread)
+                          : multiply_tile<kRolloutWidth>(layer, parameters, inputs, thread);
+  activate(network.activation, tile);
+  return tile;
 }
 
 }  // namespace prl

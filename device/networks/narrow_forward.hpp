@@ -1,6 +1,6 @@
-// Networks of 64 units for the 128 environments of a block, an environment a thread, in single precision: hidden layers
-// are products of the whole block (device/networks/dense_tile.hpp), heads a thread's own. Shared memory holds one layer's
-// activations, 32 KiB at any depth; parameters come through the first-level cache, which the resident blocks share.
+// Networks of 64 units for the 64 environments of a block, an environment a thread, in single precision: hidden layers
+// are products of all 128 threads (device/networks/dense_tile.hpp), heads a thread's own. Shared memory holds one layer's
+// activations, 17 KiB at any depth; parameters come through the first-level cache, which the resident blocks share.
 // Heads and values have the bits of the processor's (core/policies/policy_kernel.hpp).
 #pragma once
 
@@ -23,7 +23,7 @@ namespace prl {
 // `forward`.
 struct NarrowForward {
   static constexpr std::int32_t kThreads = kRolloutThreads;
-  static constexpr std::int32_t kEnvironments = kRolloutThreads;  // of a block
+  static constexpr std::int32_t kEnvironments = kBlockRows;  // of a block
   static constexpr std::int32_t kBlocksAtOnce = kResidentBlocks;
   static constexpr std::string_view kArithmetic = "fp32";
 
@@ -34,8 +34,8 @@ struct NarrowForward {
   RolloutNetwork network;
   const float* parameters = nullptr;  // flat, NetworkLayout
 
-  // Of a block's shared memory: a layer's activations, [unit][thread].
-  std::size_t shared_bytes() const { return std::size_t{kRolloutWidth} * kRolloutThreads * sizeof(float); }
+  // Of a block's shared memory: a layer's activations, [unit][row].
+  std::size_t shared_bytes() const { return kLayerFloats * sizeof(float); }
 
   template <typename Block>
   PRL_HOST_DEVICE const float* log_std(Block&) const {
@@ -47,6 +47,7 @@ struct NarrowForward {
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void apply(Block& block, std::int32_t pass) const {
     forward_stack(block, network.stack_of(pass));
     block.phase([&](const ThreadIndex& index, auto& own) {
+      if (index.thread >= kEnvironments) return;
       const float* hidden = shared_of(block) + index.thread;
       if (pass == kPolicyPass) apply_head(network.policy_head, parameters, hidden, own.head);
       if (!network.has_value(pass)) return;
@@ -67,20 +68,21 @@ struct NarrowForward {
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void forward_stack(Block& block, std::size_t stack) const {
     float* activations = shared_of(block);
     block.phase([&](const ThreadIndex& index, auto& own) {
+      if (index.thread >= kEnvironments) return;
       const auto inputs = network.inputs(parameters, own.observation);
       PRL_DEVICE_UNROLL
       for (std::size_t k = 0; k < inputs.size(); ++k) {
-        activations[k * kRolloutThreads + static_cast<std::size_t>(index.thread)] = inputs[k];
+        activations[k * kUnitFloats + static_cast<std::size_t>(index.thread)] = inputs[k];
       }
     });
+    PRL_DEVICE_ROLLED
     for (std::int32_t l = 0; l < network.layers; ++l) {
-      const DenseLayer& layer = network.stacks[stack][static_cast<std::size_t>(l)];
       block.phase([&](const ThreadIndex& index, auto& own) {
-        multiply_tile(layer, parameters, activations, index.thread, own.forward.tile);
+        constexpr auto kObservations = static_cast<std::int32_t>(std::tuple_size_v<decltype(own.observation)>);
+        own.forward.tile = hidden_tile<kObservations>(network, stack, l, parameters, activations, index.thread);
       });
-      block.phase([&](const ThreadIndex& index, auto& own) {
-        store_tile(network.activation, index.thread, own.forward.tile, activations);
-      });
+      block.phase(
+          [&](const ThreadIndex& index, auto& own) { store_tile(own.forward.tile, index.thread, activations); });
     }
   }
 };

@@ -1,4 +1,4 @@
-// A head of a network of 64 units, for one of the 128 rows that lie in a block's shared memory: a thread's own. Sums and
+// A head of a network of 64 units, for one of the 64 rows that lie in a block's shared memory: a thread's own. Sums and
 // their order are core/numerics/partial_sums.hpp's, so outputs have the bits of the processor's policy.
 #pragma once
 
@@ -15,7 +15,7 @@
 
 namespace prl {
 
-// `parameters`: the flat buffer. `hidden`: the row's activations, a unit every kRolloutThreads floats.
+// `parameters`: the flat buffer. `hidden`: the row's activations, a unit every kUnitFloats floats.
 template <std::size_t kOutputs>
 PRL_HOST_DEVICE PRL_DEVICE_INLINE void apply_head(const DenseLayer& head, const float* parameters, const float* hidden,
                                                   std::array<float, kOutputs>& outputs) {
@@ -26,7 +26,7 @@ PRL_HOST_DEVICE PRL_DEVICE_INLINE void apply_head(const DenseLayer& head, const 
   for (std::size_t k = 0; k < static_cast<std::size_t>(kRolloutWidth); k += kPartialSums) {
     PRL_DEVICE_UNROLL
     for (std::size_t i = 0; i < kPartialSums; ++i) {
-      const float x = hidden[(k + i) * kRolloutThreads];
+      const float x = hidden[(k + i) * kUnitFloats];
       PRL_DEVICE_UNROLL
       for (std::size_t j = 0; j < kOutputs; ++j) {
         sums[j][i] = multiply_add(x, weights[(k + i) * kOutputs + j], sums[j][i]);

@@ -16,10 +16,9 @@ __device__ inline ThreadIndex this_thread() {
 template <typename Own>
 class CudaBlock {
  public:
-  PRL_HOST_DEVICE explicit CudaBlock(void* shared, float* scratch = nullptr) : shared_(shared), scratch_(scratch) {}
+  PRL_HOST_DEVICE explicit CudaBlock(void* shared) : shared_(shared) {}
 
   PRL_HOST_DEVICE void* shared() { return shared_; }
-  PRL_HOST_DEVICE float* scratch() { return scratch_; }
 
   template <typename Work>
   PRL_HOST_DEVICE PRL_DEVICE_INLINE void phase(const Work& work) {
@@ -50,7 +49,6 @@ class CudaBlock {
  private:
   Own own_;
   void* shared_;
-  float* scratch_;
 };
 
 }  // namespace prl

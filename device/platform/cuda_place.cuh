@@ -30,9 +30,9 @@ __global__ void __launch_bounds__(kBlockThreads) threads_kernel(const __grid_con
 
 template <typename Body>
 __global__ void __launch_bounds__(threads_of_block<Body>(), blocks_at_once<Body>())
-    blocks_kernel(const __grid_constant__ Body body, float* scratch) {
+    blocks_kernel(const __grid_constant__ Body body) {
   extern __shared__ __align__(16) unsigned char shared[];
-  CudaBlock<typename Body::Own> block(shared, scratch + blockIdx.x * scratch_floats<Body>());
+  CudaBlock<typename Body::Own> block(shared);
   body.run(block);
 }
 
@@ -91,10 +91,7 @@ class CudaPlace {
   void for_blocks(std::int32_t blocks, std::size_t shared_bytes, const Body& body,
                   DeviceStream stream = nullptr) const {
     require_shared_memory<Body>(shared_bytes);
-    const std::size_t floats = static_cast<std::size_t>(blocks) * scratch_floats<Body>();
-    if (scratch_.size() < floats) scratch_ = DeviceBuffer<float>(floats);
-    blocks_kernel<<<blocks, threads_of_block<Body>(), shared_bytes, static_cast<cudaStream_t>(stream)>>>(
-        body, scratch_.data());
+    blocks_kernel<<<blocks, threads_of_block<Body>(), shared_bytes, static_cast<cudaStream_t>(stream)>>>(body);
     check_cuda(cudaGetLastError(), "launching a kernel");
   }
 
@@ -103,7 +100,6 @@ class CudaPlace {
 
  private:
   std::int32_t most_blocks_ = 1;
-  mutable DeviceBuffer<float> scratch_;  // launches are in order, so all use the same
   DeviceTimer timer_;
 };
 

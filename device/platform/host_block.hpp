@@ -6,7 +6,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <limits>
 #include <vector>
 
 #include "device/platform/device_limits.hpp"
@@ -21,20 +20,16 @@ class HostBlock {
  public:
   // Memory starts as NaNs or, backwards, as large numbers, so a read of what was never written changes the result.
   // Throws SharedMemoryError where some supported device has less.
-  HostBlock(std::int32_t block, std::int32_t threads, std::size_t shared_bytes, ThreadOrder order,
-            std::size_t scratch_floats = 0)
+  HostBlock(std::int32_t block, std::int32_t threads, std::size_t shared_bytes, ThreadOrder order)
       : block_(block),
         order_(order),
         own_(static_cast<std::size_t>(threads)),
-        shared_(shared_bytes, order == ThreadOrder::kForwards ? std::byte{0xFF} : std::byte{0x4B}),
-        scratch_(scratch_floats, order == ThreadOrder::kForwards ? std::numeric_limits<float>::quiet_NaN() : 1e7F) {
+        shared_(shared_bytes, order == ThreadOrder::kForwards ? std::byte{0xFF} : std::byte{0x4B}) {
     if (shared_bytes > kLeastSharedBytes) refuse_shared_memory(shared_bytes);
   }
 
   // Memory that all threads of the block see, from a multiple of 16 bytes on.
   void* shared() { return shared_.data(); }
-  // The same in global memory, for what does not fit there.
-  float* scratch() { return scratch_.data(); }
 
   // work(ThreadIndex, Own&) by every thread.
   template <typename Work>
@@ -70,7 +65,6 @@ class HostBlock {
   ThreadOrder order_;
   std::vector<Own> own_;
   std::vector<std::byte> shared_;
-  std::vector<float> scratch_;
 };
 
 }  // namespace prl

@@ -52,8 +52,7 @@ class HostPlace {
   void for_blocks(std::int32_t blocks, std::size_t shared_bytes, const Body& body,
                   DeviceStream /*stream*/ = nullptr) const {
     for (std::int32_t b = 0; b < blocks; ++b) {
-      HostBlock<typename Body::Own> block(in_order(order_, b, blocks), threads_of_block<Body>(), shared_bytes, order_,
-                                          scratch_floats<Body>());
+      HostBlock<typename Body::Own> block(in_order(order_, b, blocks), threads_of_block<Body>(), shared_bytes, order_);
       body.run(block);
     }
   }

@@ -22,16 +22,6 @@ constexpr std::int32_t covering_blocks(std::int64_t count, std::int32_t block_th
   return static_cast<std::int32_t>((count + block_threads - 1) / block_threads);
 }
 
-// Floats of global memory that each block of a kernel has for itself: Body::kScratchFloats, if there is one.
-template <typename Body>
-PRL_HOST_DEVICE constexpr std::size_t scratch_floats() {
-  if constexpr (requires { Body::kScratchFloats; }) {
-    return Body::kScratchFloats;
-  } else {
-    return 0;
-  }
-}
-
 // Threads of a block, unless a kernel's body has kThreads.
 inline constexpr std::int32_t kBlockThreads = 128;
 

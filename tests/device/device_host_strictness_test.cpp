@@ -9,10 +9,9 @@
 
 namespace {
 
-// Thread 0 of each block notes what its first word of shared memory, and of scratch memory, holds.
+// Thread 0 of each block notes what its first word of shared memory holds.
 struct ReadsUnwritten {
   struct Own {};
-  static constexpr std::size_t kScratchFloats = 1;
   std::vector<float>* seen;
   std::vector<int>* blocks;
 
@@ -20,7 +19,7 @@ struct ReadsUnwritten {
   void run(Block& block) const {
     block.phase([&](const prl::ThreadIndex& index, Own&) {
       if (index.thread != 0) return;
-      seen->insert(seen->end(), {*static_cast<float*>(block.shared()), *block.scratch()});
+      seen->push_back(*static_cast<float*>(block.shared()));
       blocks->push_back(index.block);
     });
   }
@@ -45,5 +44,5 @@ TEST_CASE("Four floats are moved only at a multiple of 16 bytes") {
   std::array<float, 4> quad{};
   CHECK_NOTHROW(prl::load_quad(memory.data() + 4, quad.data()));
   CHECK_THROWS_AS(prl::load_quad(memory.data() + 1, quad.data()), prl::DeviceError);
-  CHECK_THROWS_AS(prl::store_quad(0, 0, 0, 0, memory.data() + 2), prl::DeviceError);
+  CHECK_THROWS_AS(prl::store_quad(quad.data(), memory.data() + 2), prl::DeviceError);
 }

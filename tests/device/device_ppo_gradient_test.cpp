@@ -30,7 +30,7 @@ constexpr int kEnvironments = 37;
 constexpr int kSteps = 9;
 constexpr std::uint32_t kRows = kEnvironments * kSteps;
 constexpr std::uint32_t kBegin = 20;
-constexpr std::uint32_t kMinibatch = 300;  // two whole tiles and one of 44 rows
+constexpr std::uint32_t kMinibatch = 300;  // four whole tiles and one of 44 rows
 
 // A segment, targets that are no network's, and parameters that have moved since, so that ratios are clipped in some rows.
 template <typename E>
@@ -62,7 +62,8 @@ std::vector<float> gradient_of_kernels(MadeUp<E>& made, std::int32_t slices, Thr
   std::vector<float> advantages;
   for (const std::int32_t row : rows) advantages.push_back((made.advantages[prl::area(row, 1)] - 0.4F) * 1.25F);
   const std::size_t count = made.layout.parameter_count;
-  std::vector<float> partial(count * static_cast<std::size_t>(slices), NAN);
+  const std::size_t stride = prl::partial_sum_floats(count);
+  std::vector<float> partial(stride * static_cast<std::size_t>(slices), NAN);
   std::vector<float> terms(prl::kPpoTerms * kMinibatch, NAN);
   // The clip range is the one in memory.
   prl::PpoLossSetting loss = kLoss;
@@ -74,9 +75,11 @@ std::vector<float> gradient_of_kernels(MadeUp<E>& made, std::int32_t slices, Thr
        &kLoss.clip, partial.data(), terms.data()},
       slices};
   const auto blocks = slices * static_cast<std::int32_t>(kernel.network.stack_count());
-  prl::HostPlace(order).for_blocks(blocks, kernel.kSharedBytes, kernel);
+  prl::HostPlace(order).for_blocks(blocks, kernel.shared_bytes(), kernel);
   std::vector<float> gradient(count);
-  for (std::size_t at = 0; at < partial.size(); ++at) gradient[at % count] += partial[at];
+  for (std::size_t first = 0; first < partial.size(); first += stride) {
+    for (std::size_t p = 0; p < count; ++p) gradient[p] += partial[first + p];
+  }
   return gradient;
 }
 
