@@ -1,5 +1,5 @@
 // Networks of 64 units for the 64 environments of a block, an environment a thread, in single precision: hidden layers
-// are products of all 128 threads (device/networks/dense_tile.hpp), heads a thread's own. Shared memory holds one layer's
+// are products of all threads (device/networks/dense_tile.hpp), heads a thread's own. Shared memory holds one layer's
 // activations, 17 KiB at any depth; parameters come through the first-level cache, which the resident blocks share.
 // Heads and values have the bits of the processor's (core/policies/policy_kernel.hpp).
 #pragma once

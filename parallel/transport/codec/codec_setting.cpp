@@ -68,7 +68,7 @@ bool parse_whole(std::string_view text, Number& number) {
 }
 
 [[noreturn]] void refuse(std::string_view text) {
-  throw std::invalid_argument("--codec '" + std::string(text) + "' is unknown: give " + codec_usage());
+  throw std::invalid_argument("'" + std::string(text) + "' is unknown: give " + codec_usage());
 }
 
 const CodecRow& row_of(std::string_view text) {
