@@ -22,7 +22,8 @@ std::unique_ptr<Learner> with_wrappers(std::unique_ptr<Learner> learner, const R
                                        const NetworkLayout& layout, const LearnerPlan& plan,
                                        const SharedParameters* shared) {
   if (layout.buffers.size() > 0 && !descriptor_of(setting).normalises) {
-    learner = with_normalisation(std::move(learner), layout, plan, discount_of(setting), shared);
+    const bool replays = descriptor_of(setting).capabilities.takes_single_rollouts;
+    learner = with_normalisation(std::move(learner), layout, plan, discount_of(setting), shared, replays);
   }
   if (layout.spec.clip_rewards) learner = std::make_unique<RewardClippingLearner>(std::move(learner), plan);
   return learner;

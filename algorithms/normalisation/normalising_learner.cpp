@@ -20,13 +20,13 @@ constexpr float kAttachedZero = std::numeric_limits<float>::min();
 class NormalisingLearner final : public ForwardingLearner {
  public:
   NormalisingLearner(std::unique_ptr<Learner> learner, const NetworkLayout& layout, const LearnerPlan& plan,
-                     float gamma, const SharedParameters* shared)
+                     float gamma, const SharedParameters* shared, float robust_bound)
       : ForwardingLearner(std::move(learner)),
         buffers_(layout.buffers),
         plan_(plan),
         shared_(shared),
         moments_(layout, gamma, std::max(plan.environments, plan.source_environments)),
-        reward_bound_(layout.spec.robust_normalisation ? kRobustRewardBound : kNormalisedBound),
+        reward_bound_(layout.spec.robust_normalisation ? robust_bound : kNormalisedBound),
         raw_rewards_(layout.spec.normalise_rewards ? area(plan.environments, plan.steps) : 0) {}
 
   std::span<double> measure(const SegmentView& segment) override {
@@ -141,8 +141,10 @@ class NormalisingLearner final : public ForwardingLearner {
 }  // namespace
 
 std::unique_ptr<Learner> with_normalisation(std::unique_ptr<Learner> learner, const NetworkLayout& layout,
-                                            const LearnerPlan& plan, float gamma, const SharedParameters* shared) {
-  return std::make_unique<NormalisingLearner>(std::move(learner), layout, plan, gamma, shared);
+                                            const LearnerPlan& plan, float gamma, const SharedParameters* shared,
+                                            bool replays) {
+  const float bound = replays ? kReplayedRewardBound : kRobustRewardBound;
+  return std::make_unique<NormalisingLearner>(std::move(learner), layout, plan, gamma, shared, bound);
 }
 
 }  // namespace prl

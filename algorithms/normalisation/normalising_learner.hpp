@@ -1,7 +1,7 @@
 // Running normalisation for any learner: it keeps the statistics (running_moments.hpp) and scales rewards.
 //
 //   r' = clip(r / sqrt(Var[G] + 1e-8), -10, 10)       standard
-//   r' = clip(r / u, -100, 100)                       robust, with the u of robust_bounds.hpp
+//   r' = clip(r / u, -b, b)                           robust, with the unit and the bounds of robust_bounds.hpp
 //
 // Source: Huang et al., "The 37 implementation details of proximal policy optimization" (2022), on continuous control.
 // Deviation: statistics change once a round, not once a step, so rollout workers need not talk to each other. Rewards
@@ -17,8 +17,9 @@
 namespace prl {
 
 // Wraps `learner`, which must have been made with the same `layout` and `plan`, and with `shared` as
-// LearnerStorage::shared. The layout must have buffers for the statistics.
+// LearnerStorage::shared. The layout must have buffers for the statistics. `replays`: the learner keeps its samples.
 std::unique_ptr<Learner> with_normalisation(std::unique_ptr<Learner> learner, const NetworkLayout& layout,
-                                            const LearnerPlan& plan, float gamma, const SharedParameters* shared);
+                                            const LearnerPlan& plan, float gamma, const SharedParameters* shared,
+                                            bool replays = false);
 
 }  // namespace prl

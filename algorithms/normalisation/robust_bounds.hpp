@@ -30,8 +30,9 @@ namespace prl {
 // The input layer clips at the same distance, so the statistics are those of what the network sees.
 inline constexpr auto kSampleReach = static_cast<double>(kNormalisedBound);
 // For the learner. A rare large reward may decide which action is best, so it is clipped later than in the statistics.
-// With 1,000, three invalid rewards in SAC's replay buffer kept it from learning.
-inline constexpr float kRobustRewardBound = 100.0F;
+inline constexpr float kRobustRewardBound = 10'000.0F;
+// A replay buffer repeats an invalid reward for the whole run. With 1,000, three of them kept SAC from learning.
+inline constexpr float kReplayedRewardBound = 100.0F;
 
 struct SampleBounds {
   double low = -std::numeric_limits<double>::infinity();

@@ -29,7 +29,6 @@ constexpr std::string_view kRunGroup = "Run";
 constexpr std::string_view kModeGroup = "Parallel mode";
 constexpr std::string_view kOutputGroup = "Evaluation and output";
 
-// docs/training.md states these limits.
 constexpr std::uint64_t kMostTrainingWorkers = 16'384;
 constexpr std::uint64_t kMostThreads = 4096;
 constexpr std::uint64_t kMostTableWorkers = 1024;
@@ -276,8 +275,7 @@ void add_worker_options(OptionList& options, RunConfiguration& c, const ModeDesc
       .recorded_if(false);
   options
       .add("--device", device_of(c),
-           "where the network learns and does central inference; cuda:N chooses a GPU, also for --collect gpu; cuda "
-           "has not run on a device yet")
+           "where the network learns and does central inference; cuda:N chooses a GPU, also for --collect gpu")
       .of_mode();
   options.add("--workers", workers_of(c), "threads, processes or MPI ranks; auto adapts the threads while it runs")
       .common()

@@ -93,3 +93,10 @@ class LateGauge(Gauge):
 
 def clipped_dial():
     return RecordEpisodeStatistics(ClipAction(Dial(low=40, high=90)))
+
+
+class Lottery(Gauge):
+    """Action 0 pays 1. Action 1 pays ten times as much on average, but only once in 200 steps."""
+
+    def score(self, action):
+        return 1.0 if action == 0 else 2000.0 * (self.np_random.random() < 0.005)
