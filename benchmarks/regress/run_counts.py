@@ -1,8 +1,8 @@
 """Counts of small lock-step training runs: what the configuration settles, to the byte, on every machine.
 
 Cells are chosen so that no count depends on the policy's bits: rounds of a fixed number of steps, and an environment
-whose episodes have a fixed length (Pendulum-v1) where messages tell of ends. docs/run-record.md has their closed
-forms; the tests hold records against those, and this holds one commit against another.
+whose episodes have a fixed length (Pendulum-v1) where messages tell of ends. parallel/transport/README.md has their
+closed forms; the tests hold records against those, and this holds one commit against another.
 """
 
 from __future__ import annotations

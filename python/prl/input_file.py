@@ -1,4 +1,4 @@
-"""Reads users' files and stored results within limits on size and nesting, which docs/training.md lists.
+"""Reads users' files and stored results within limits on size and nesting.
 
 A file beyond a limit raises LimitError. Other faults raise OSError or ValueError, as the standard library does.
 """

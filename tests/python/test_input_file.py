@@ -1,4 +1,4 @@
-"""Every reader refuses a file beyond the limits of docs/training.md in one line, and within a cap on memory."""
+"""Every reader refuses a file beyond its limits in one line, and within a cap on memory."""
 
 import json
 import lzma

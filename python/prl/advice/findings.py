@@ -1,4 +1,17 @@
-"""What the short study has found, as the document that `prl advise --json` prints. docs/run-record.md describes it."""
+"""What the short study has found, as the document that `prl advise --json` prints.
+
+Its kind is `advice`, or `trainer advice` with --for.
+
+    measured         Each mode has its command, keywords, steps_per_second, speedup and memory_bytes. Its
+                     differs_from_serial is null, "rounding" or "learning". same_weights says whether the timed rounds
+                     ended as the serial run's did.
+    advised          One of those modes, or null if the timings were disturbed.
+    fewest_workers   The mode with the fewest workers that comes within 10 % of the best speed. It is null like
+                     `advised`, and also if a mode with still fewer workers was cut from the budget or not ranked.
+    amdahl           It has the `limit` of the advised mode, and is null for the serial run, auto and the GPU learner.
+    workload         The steps and the seconds of a timed serial round, and the output of `prl profile`.
+    notes, not_run   What was changed or left out, and which modes failed.
+"""
 
 from __future__ import annotations
 

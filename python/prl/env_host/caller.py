@@ -3,6 +3,9 @@
 Environments that it registered are registered again, and the variables of its modules and their classes get the values
 that they have there. Only a variable whose value differs is replaced, so that a worker keeps its own generators, open
 files and connections. Of installed packages, only the constants of modules that define environments are handed over.
+
+The weights of PyTorch networks are handed over too. A network of over 64 MiB must have the same weights after a new
+import, or it is refused. A library's object is sent if it differs and can be pickled.
 """
 
 from __future__ import annotations

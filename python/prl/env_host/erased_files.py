@@ -2,6 +2,10 @@
 
 A shell, a database or compiled code cannot be intercepted, so the likely files are copied before the start and compared
 after the first step and at the end. No file is put back, since another program may have changed it on purpose.
+
+The likely files are the newest text files and SQLite databases, within the limits below. A copy is kept if a log or a
+table has lost lines, or if another file has lost half of them. A deleted file is kept only if it is a database, a
+table, or ends in .txt or .out, or if it or its folder is named as a log.
 """
 
 from __future__ import annotations

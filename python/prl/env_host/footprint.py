@@ -2,6 +2,9 @@
 
 Forks would share a file, a folder, a connection, a child process or a name that was made for one process. They would
 lack its threads, and each would run its exit handlers. Libraries' exit handlers and cache folders do not count.
+
+After such an import, each instance imports the module itself. A name counts if it comes from os.getpid, uuid or
+secrets.
 """
 
 from __future__ import annotations

@@ -3,6 +3,14 @@
 A shared iterator, generator, counter or list has two meanings: instances may be meant to take turns with it, or each to
 have its own. What changes only once, or only gains entries, is a cache or a lazy loader, and has one meaning,
 unless it makes a second instance play other episodes than the first.
+
+So loggers, flags and variables with `cache` in their name raise no question by themselves. A growing list is a cache if
+playing the same episodes again adds nothing to it. An installed package's variables count only if they change its
+episodes. Compiled code counts if it plays equal episodes under different seeds, but others in a shared process.
+
+Doubtful cases are decided by a few steps in a fork, which ends before Python code can write a file, start a program or
+open a connection. That decides nothing if the constructor draws random numbers or keeps a connection open. Giving the
+option omits all of this.
 """
 
 from __future__ import annotations

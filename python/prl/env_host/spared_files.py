@@ -2,6 +2,17 @@
 
 Such an import deletes no file, and one that it opens to write anew is a stand-in. A text file that stays open is a log,
 and continues at the end of the real file. A closed stand-in is dropped if the real file begins with the same bytes.
+
+    the user's code                                          prl
+    opens a text file with "w" at its start, and keeps it    appends to it, and keeps each line whole
+    also reads that file before it closes it                 stops (reading_back.py)
+    writes a header that the file has, and closes it         leaves the file as it is
+    deletes, truncates or rotates a file on import           skips that; a new command still deletes one short line
+    keeps a file with "wb", "w+" or gzip in a constructor    gives that instance the file NAME.PID
+    gives a file other contents in each import               asks for --instances-per-process; the first process owns it
+
+A file may also hold a setting. So `prl evaluate` and --resume start it anew, unless its name has the word `log`, or it
+is a CSV, TSV or JSONL file with the same header. Its earlier lines stay as NAME.PID.old.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Input beyond the limits of docs/training.md is refused before it is read or allocated."""
+"""Input beyond prl's limits is refused before it is read or allocated."""
 
 import resource
 import subprocess

@@ -1,13 +1,22 @@
 """All estimates of a set of records, and their unrounded form in estimates.json (docs/run-record.md).
 
-Besides the fields that the manual explains, a row has these:
+The file has `schema_version` 1. Besides the fields that the manual explains, a row of its `estimates` has these:
 
     comparison, quantity, estimator, subject, baseline    what was compared, and how
+    n            the number of pairs or seeds
+    confidence   that of the interval, or null if the interval is rough
+    basis        native, emulated or projected
+    oversubscribed, stale    whether it had more busy workers than cores, or comes from outdated records
     cells        the configurations whose records went into it
-    censored     which of value, low and high are infinite
+    censored     which of value, low and high are infinite; a missing or infinite one is null
     unreached    subject or baseline, if at least half of their seeds missed the target
     among        the number of intervals that hold together with that confidence
     bound        the physical limit, which the checks in `faults` use
+
+verdicts.json has `schema_version` 2, and lists the `claims`. Each has its `id`, `text` and `study`, a `group` that says
+whether it was tested, its `verdict`, and whether that `depends_on_machine`. `amended` says how the criterion was
+changed. Each row of its `evidence` has the id of an `estimate`, the limits `above` and `below`, the `reported` figure,
+and its own `verdict` and `reason`.
 """
 
 from __future__ import annotations

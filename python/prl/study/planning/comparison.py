@@ -22,7 +22,15 @@ from prl.study.planning.size_limit import MOST_COMPARISONS, MOST_TABLE_ENTRIES, 
 from prl.study.planning.study_file import check_names, listed
 from prl.study.quantities import BOUNDS, COPIES_QUANTITIES, LOSS_QUANTITIES, QUANTITIES, QUANTITY_KINDS
 
-# The first estimator of each list is the default.
+# The first estimator of each list is the default. Those without a note have plain names.
+#
+#     typical            the timings of one configuration (prl/measuring/estimates.py)
+#     share              the share of seeds that hold a target
+#     censored_median    the median steps to a target, including the seeds that miss it
+#     paired_ratio       timings in pairs; the other paired estimators compare seed by seed too
+#     of_pairs           for a quantity that is a function of both records of a pair
+#     ratio_of_...       for independent seeds, as is difference_of_...
+#     ratio_by_digest    paired_ratio if both sides learn bitwise the same, and otherwise ratio_of_medians
 ESTIMATORS_WITHOUT_BASELINE = (
     "typical",
     "mean",
