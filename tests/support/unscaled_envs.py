@@ -96,7 +96,11 @@ def clipped_dial():
 
 
 class Lottery(Gauge):
-    """Action 0 pays 1. Action 1 pays ten times as much on average, but only once in 200 steps."""
+    """Action 0 pays 1. Action 1 pays `jackpot` once in 200 steps."""
+
+    def __init__(self, jackpot):
+        super().__init__()
+        self.jackpot = jackpot
 
     def score(self, action):
-        return 1.0 if action == 0 else 2000.0 * (self.np_random.random() < 0.005)
+        return 1.0 if action == 0 else self.jackpot * (self.np_random.random() < 0.005)

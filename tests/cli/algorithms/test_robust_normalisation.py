@@ -47,6 +47,14 @@ def test_scores_that_differ_little_are_learned(tmp_path):
     assert read_json(tmp_path / "run.json")["final_evaluation"]["mean"] > 4 * 0.94
 
 
+def test_the_size_of_a_rare_reward_reaches_the_learner(tmp_path):
+    digests = set()
+    for jackpot in (2000, 4000):
+        learned_policy(tmp_path, f"{ENVS}:Lottery --env-arg jackpot={jackpot} --steps 4k --record run.json")
+        digests.add(read_json(tmp_path / "run.json")["parameters_digest"])
+    assert len(digests) == 2
+
+
 def test_a_reward_after_300_steps_is_learned(tmp_path):
     assert tells_high_from_low(learned_policy(tmp_path, f"{ENVS}:LateGauge"))
 
