@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from matplotlib.axes import Axes
 from matplotlib.ticker import EngFormatter, MaxNLocator, PercentFormatter
 
+from prl.modes import GPU_LEARNER_LABEL
 from prl.report import numbers
 from prl.report.estimates.measured import Measured
 from prl.report.figures.canvas import WIDE_INCHES, Canvas, new_canvas
@@ -21,7 +22,7 @@ from prl.report.tables import Row, Table
 from prl.study.quantities import evaluation_returns, evaluation_steps
 
 ROLLOUT_MODES = ("threads", "processes", "MPI")
-_MODES = (*ROLLOUT_MODES, "auto", "GPU")
+_MODES = (*ROLLOUT_MODES, "auto", GPU_LEARNER_LABEL)
 _DRAWN_MODES = {"threads": "rollout threads", "auto": "--workers auto: threads for rollouts and learning"}
 _BAR = 0.38
 
@@ -51,7 +52,7 @@ class Algorithm:
 
     @property
     def on_cpu(self) -> list[WholeRun]:
-        return [run for mode, run in self.runs.items() if mode != "GPU"]
+        return [run for mode, run in self.runs.items() if mode != GPU_LEARNER_LABEL]
 
     @property
     def is_exact(self) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from contextlib import ExitStack, suppress
 
+from prl.modes import GPU_LEARNER_LABEL
 from prl.report import numbers
 from prl.report.machines import headline_of, headline_table
 from prl.report.results import Results
@@ -77,7 +78,7 @@ def left_out(results: Results) -> dict[str, list[str]]:
         cell = records.plan["cells"][name]
         part = cell.get("title") or cell["group"]
         if learns_on_gpu(cell):
-            part = "GPU"
+            part = GPU_LEARNER_LABEL
         elif cell["collect"] == "mpi" and not has_mpi:
             part = "MPI"
         if reason != NO_GPU:

@@ -43,7 +43,7 @@ def large_network_rows(study: StudyResults, parameters: Values) -> Iterator[Valu
     cells = [study.definition(name) for name in study.cells if name.startswith(f"{study.name}.large_")]
     for cell in sorted(cells, key=lambda cell: (cell["title"], not cell["name"].endswith("-serial"), cell["name"])):
         name = cell["name"].partition(".")[2]
-        mode = f"GPU, {cell['workers']} threads" if "device" in cell["options"] else name.partition("-")[2]
+        mode = f"GPU learner, {cell['workers']} threads" if "device" in cell["options"] else name.partition("-")[2]
         yield {"cell": name, "group": cell["group"], "training": cell["title"], "mode": mode}
 
 

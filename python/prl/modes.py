@@ -109,8 +109,10 @@ MODES = (
     _Row("processes-asynchronous", "asynchronous processes", "processes", ASYNCHRONOUS),
     _Row("mpi-asynchronous", "asynchronous MPI", "mpi", ASYNCHRONOUS),
 )
+ALL_ON_GPU_LABEL = "all on GPU"  # --collect gpu
+GPU_LEARNER_LABEL = "GPU learner"  # --device cuda
 # The five modes by their names in benchmarks. The other rows of MODES are their variants.
-FIVE_MODES = {"serial": "serial", "threads": "threads", "processes": "processes", "mpi": "MPI", "gpu": "GPU"}
+FIVE_MODES = {"serial": "serial", "threads": "threads", "processes": "processes", "mpi": "MPI", "gpu": ALL_ON_GPU_LABEL}
 
 
 def option_value(recorded: str) -> str:
@@ -136,6 +138,7 @@ _ENDINGS = {PIPELINED: "_pipelined", ASYNCHRONOUS: "_free", ALL_REDUCE: "_split"
 def flags_and_benchmarks() -> dict[str, tuple[str, str]]:
     """Maps each mode's name to its flags for two cores and its benchmarks' prefix. The five modes come first."""
     modes = {name: (f"--collect {place}", f"ppo/round/{place}") for place, name in FIVE_MODES.items()}
+    modes[GPU_LEARNER_LABEL] = "--device cuda", "ppo/round/gpu_learner"
     for row in MODES:
         flags = flags_of(2 - row.spares_a_core, row.place, row.form)
         whole_round = f"ppo/round/{row.place}{_ENDINGS.get(row.form, '')}"

@@ -67,10 +67,10 @@ def test_each_large_size_has_auto_and_a_gpu_row_that_needs_no_nvcc(monkeypatch):
     assert steps == pytest.approx([8 * 4096] * 3)
 
 
-@pytest.mark.parametrize(("collecting", "shown"), [(math.nan, "3.00"), (5.0, "5.00")])
-def test_the_gpus_learner_is_shown_unless_its_collecting_was_measured(collecting, shown):
+@pytest.mark.parametrize(("collecting", "shown"), [(math.nan, ["3.00"]), (5.0, ["5.00", "3.00"])])
+def test_each_gpu_mode_has_its_own_cell(collecting, shown):
     (texts,) = texts_by_panel({"ppo": {"gpu": collecting, "gpu, learner": 3.0}}).values()
-    assert texts == ["1.00", shown]
+    assert texts == ["1.00", *shown]
 
 
 @pytest.mark.parametrize("of_dqn", [math.nan, 3.0])
@@ -78,7 +78,7 @@ def test_only_a_column_in_which_nothing_ran_is_dropped(of_dqn):
     matrix = {"ppo": {"threads": 1.5, "gpu": math.nan}, "dqn": {"threads": 1.2, "gpu": of_dqn}}
     (axes,) = matrix_figure.five_modes_figure(matrix).axes
     has_run = not math.isnan(of_dqn)
-    assert ("GPU" in [label.get_text() for label in axes.get_xticklabels()]) == has_run
+    assert any("GPU" in label.get_text() for label in axes.get_xticklabels()) == has_run
     assert ("not run" in [text.get_text() for text in axes.texts]) == has_run
 
 

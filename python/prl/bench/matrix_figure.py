@@ -18,15 +18,16 @@ from prl.bench.filters import LARGE_SIZES, PICTURES, names_in_picture
 from prl.bench.results import short_name, was_not_run
 from prl.bench.speedup import summarise
 from prl.measuring.decisions import Side, compared
-from prl.modes import FIVE_MODES
+from prl.modes import ALL_ON_GPU_LABEL, FIVE_MODES, GPU_LEARNER_LABEL
 from prl.report.figures.drawing import GREY
 from prl.statistics import Estimate
 
 Matrix = dict[str, dict[str, float]]  # by algorithm and mode; NaN where the machine could not run it
 
 _ROW = re.compile(r"([^/]+)/round/([^/]+)(?:/workers:(\d+))?(?:/ranks:(\d+))?(?:/(.+))?")
-_PLACES = FIVE_MODES | {"auto": "auto"}
-_LARGE_COLUMNS = {"serial": "serial", "auto": "auto", "gpu, learner": "--device cuda", "gpu": "--collect gpu"}
+_GPU_LEARNER = "gpu, learner"
+_PLACES = FIVE_MODES | {_GPU_LEARNER: GPU_LEARNER_LABEL, "auto": "auto"}
+_LARGE_COLUMNS = {"serial": "serial", "auto": "auto", _GPU_LEARNER: GPU_LEARNER_LABEL, "gpu": ALL_ON_GPU_LABEL}
 # A panel with fewer columns leaves room for this many, so that its cells are no wider than the others.
 _FEWEST_COLUMNS = 5
 _UNDECIDED = "#c9cdd2"
@@ -111,7 +112,7 @@ def _variant(mode: str) -> str:
 
 
 def _place(mode: str) -> str:
-    return mode.partition(", ")[0]
+    return _GPU_LEARNER if mode.startswith(_GPU_LEARNER) else mode.partition(", ")[0]
 
 
 def _column_order(mode: str) -> tuple[int, str, int]:
@@ -150,6 +151,10 @@ def _write_speedup(axes: Axes, column: int, row: int, value: float, with_interva
     axes.text(column, height, text, ha="center", va="center", fontsize=9, color=colour)
 
 
+def _on_two_lines(heading: str) -> str:
+    return "\n".join(heading.rsplit(" ", 1)) if "GPU" in heading else heading
+
+
 def _panel(axes: Axes, matrix: Matrix, modes: Sequence[str], with_intervals: bool) -> None:
     values = np.array([[own.get(mode, np.nan) for mode in modes] for own in matrix.values()])
     axes.imshow(np.log2(values), cmap="RdBu", vmin=-2, vmax=2, aspect="auto")
@@ -157,7 +162,7 @@ def _panel(axes: Axes, matrix: Matrix, modes: Sequence[str], with_intervals: boo
         for mode, value in own.items():
             _write_speedup(axes, modes.index(mode), row, value, with_intervals)
     places = ["MPI\nmessages" if mode == "mpi, all-reduce" else _PLACES[_place(mode)] for mode in modes]
-    axes.set_xticks(range(len(modes)), places, fontsize=9 if with_intervals else 7.5)
+    axes.set_xticks(range(len(modes)), list(map(_on_two_lines, places)), fontsize=9 if with_intervals else 7.5)
     axes.set_yticks(range(len(matrix)), list(map(_row_name, matrix)), fontsize=9)
     axes.tick_params(top=True, labeltop=True, bottom=False, labelbottom=False, length=0)
     axes.spines["bottom"].set_visible(False)
@@ -185,7 +190,7 @@ def _panels(matrix: Matrix) -> list[Matrix]:
             tabular[row] = own
             continue
         for mode, value in own.items():
-            is_common = _variant(mode) in _COMMON_VARIANTS or _place(mode) == "gpu"
+            is_common = _variant(mode) in _COMMON_VARIANTS or mode.startswith("gpu")
             (common if is_common else others).setdefault(row, {})[mode] = value
     return [panel for panel in (common, others, tabular) if panel]
 
@@ -212,7 +217,7 @@ def _explain_missing_cells(axes: Axes, panel: Matrix, places: Sequence[str]) -> 
 
 
 def _cells_by_place(cells: Mapping[str, float]) -> dict[str, float]:
-    """The GPU's cell collects on the GPU where that was measured, and otherwise only learns there."""
+    """Each place shows the first of its variants that was measured."""
     by_place = {"serial": 1.0}
     for mode in sorted(cells):
         if math.isnan(by_place.get(_place(mode), math.nan)):
@@ -268,7 +273,7 @@ def five_modes_figure(matrix: Matrix, origin: str = "") -> Drawing:
             panel = _without_empty_columns(panels[title])
             modes = [mode for mode in columns if any(mode in cells for cells in panel.values())]
             _panel(axes, panel, modes, with_intervals=True)
-            axes.set_xticklabels([columns[mode] for mode in modes])
+            axes.set_xticklabels([_on_two_lines(columns[mode]) for mode in modes])
             _explain_missing_cells(axes, panel, modes)
             axes.set_title(title)
             axes.set_ylim(heights[line] - 0.5, -0.5)

@@ -35,7 +35,7 @@ def row_of(table, algorithm):
 
 def test_each_mode_has_its_own_speedup_and_a_machine_without_a_gpu_has_no_column_for_it(study, reference):
     table = study.item("speedup")
-    assert len(table.rows) == 11 and "GPU" not in table.columns
+    assert len(table.rows) == 11 and not any("GPU" in column for column in table.columns)
     assert row_of(table, "DQN")["MPI"].estimate == study.by_id("run_speedup:dqn-mpi-2/dqn-serial")
     assert row_of(table, "PPO")["auto"].estimate == reference.by_id("stopwatch.run_speedup:cheetah-auto/cheetah-serial")
 

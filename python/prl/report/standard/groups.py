@@ -195,6 +195,8 @@ def _cell(records: RecordSet, name: str, estimates: dict[str, Measured], target:
         return Cell(name, "", planned["workers"], 1, options, runs, estimates, target, is_command=True)
     # The record has the values to which aliases and defaults were resolved.
     actual = options | planned | record.get("configuration", {})
+    if learner := (record.get("gpu") or {}).get("learner"):
+        actual["gpu-learner"] = learner
     label = "auto" if options.get("workers") == "auto" else mode_label(actual)
     implied = _NAMED_BY_MODE | SIZE_OPTIONS if planned["scaling"] == "weak" else _NAMED_BY_MODE
     settings = {key: value for key, value in options.items() if key not in implied}

@@ -6,12 +6,12 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from prl.modes import FIVE_MODES, MODES, network_name
+from prl.modes import ALL_ON_GPU_LABEL, GPU_LEARNER_LABEL, MODES, network_name
 
 Settings = Mapping[str, Any]
 # How a mode's description gives each setting. Defaults are left out.
 _WORDS = {
-    "collect": {"mpi": "MPI", "gpu": "GPU"},
+    "collect": {"mpi": "MPI", "gpu": "GPU rollouts"},
     "agreement": {"none": "", "server": "parameter server"},
     "schedule": {"lock-step": "", "sync": "", "free-running": "asynchronous", "async": "asynchronous"},
     "inference": {"workers": "", "learner": "central inference"},
@@ -23,15 +23,17 @@ def _described(settings: Settings) -> list[str]:
     if settings.get("learner_threads", 1) > 1 and settings.get("agreement", "none") == "none":
         parts.append(f"{settings['learner_threads']} learner threads")
     if settings.get("device", "cpu").startswith("cuda"):
-        parts.append("GPU learner")
+        parts.append(GPU_LEARNER_LABEL)
     return list(filter(None, parts))
 
 
 def mode_label(settings: Settings) -> str:
     """The name of the mode in prl.modes, or a description of a rarer one."""
     parts = _described(settings)
-    if parts[1:] == ["GPU learner"]:
-        return FIVE_MODES["gpu"]
+    if settings.get("collect") == "gpu" and settings.get("gpu-learner") != "processor":
+        return ALL_ON_GPU_LABEL
+    if parts[1:] == [GPU_LEARNER_LABEL]:
+        return GPU_LEARNER_LABEL
     for row in MODES:
         options = row.options
         is_like = parts == _described(options | {"learner_threads": int(options.get("learner-threads", 1))})

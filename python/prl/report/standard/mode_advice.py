@@ -10,7 +10,7 @@ from typing import Any
 from prl.input_file import parse_toml
 from prl.measuring.decisions import PRECISION
 from prl.measuring.ranking import TOO_FEW_PAIRS, complexity
-from prl.modes import FIVE_MODES
+from prl.modes import FIVE_MODES, GPU_LEARNER_LABEL
 from prl.report.estimates.measured import Measured
 from prl.report.estimates.to_target import Ranking, ranking_of
 from prl.report.standard.commands import options_of_run, train_command
@@ -102,7 +102,7 @@ class ModeAdvice:
         """The ranked rollout workers of the place that has the most counts, if that has several."""
         by_label: dict[str, list[Cell]] = {}
         for cell in self._speeds:
-            if cell.label in FIVE_MODES.values() and cell.workers > 1:
+            if cell.label in (*FIVE_MODES.values(), GPU_LEARNER_LABEL) and cell.workers > 1:
                 by_label.setdefault(cell.label, []).append(cell)
         longest: list[Cell] = max(by_label.values(), key=len, default=[])
         return sorted(longest, key=lambda cell: cell.workers) if len(longest) > 1 else []

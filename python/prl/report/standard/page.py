@@ -9,6 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from prl.modes import network_name
+from prl.modes import GPU_LEARNER_LABEL
 from prl.report import numbers
 from prl.report.estimates.fastest import fastest
 from prl.report.estimates.measured import Measured
@@ -92,7 +93,7 @@ class StandardPage:
     @property
     def lacks_gpu(self) -> bool:
         labels = {cell.label for group in self.planned for cell in group.cells}
-        return self.is_of_problem and self.study.records.plan.get("gpus") == [] and "GPU" not in labels
+        return self.is_of_problem and self.study.records.plan.get("gpus") == [] and GPU_LEARNER_LABEL not in labels
 
     @property
     def missing_baselines(self) -> list[str]:

@@ -80,7 +80,7 @@ class WholeRun:
     def caveats(self) -> list[str]:
         applies = {
             "oversubscribed": self.cell.oversubscribed,
-            "other weights": self.has_other_weights,
+            "other weights": self.has_other_weights and not self.has_fixed_length,
             "missed the target": self.has_other_weights and not (_holds_target(self.cell) or self.has_fixed_length),
             "other steps": self.has_fixed_length and self._has_other_steps,
         }
