@@ -88,7 +88,9 @@ def curve_figure(curves: dict[str, Curve]) -> Canvas:
     counts = [1, *_counts(curves)]
     lines = [Line("ideal", BLACK, counts, counts, ":")]
     for (label, curve), marker in zip(curves.items(), cycle("os^Dv*")):
-        lines.append(line_through(label, mode_colour(label), curve, f"{marker}-", bars=True, hollow=True))
-    label = "speedup in steps/s, without added delays"
+        colour = mode_colour(label)
+        stroke = "--" if any(line.colour == colour for line in lines) else "-"
+        lines.append(line_through(label, colour, curve, marker + stroke, bars=True, hollow=True))
+    label = "speedup in steps/s over the serial run"
     panel = Panel(lines, xlabel="workers", xscale="log", xticks=counts, ylabel=label, ylim=(0, 1.05 * counts[-1]))
     return lines_figure([panel])

@@ -59,7 +59,7 @@ class Estimate:
         """What to write after an interval that is announced as one of 95 %."""
         if self.confidence >= 0.95:
             return ""
-        return " (rough)" if self.confidence == ROUGH else f" ({100 * self.confidence:.0f} %)"
+        return " (rough)" if self.confidence == ROUGH else f" ({100 * self.confidence:.0f} % interval)"
 
 
 def mean(samples: NDArray[np.float64]) -> NDArray[np.float64]:

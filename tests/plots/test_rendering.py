@@ -112,7 +112,7 @@ def test_two_tables_cannot_share_a_file(files_of):
     [
         (numbers.number(Estimate(1234.5, 1200.2, 1300.9, 9)), "1,234 [1,200, 1,301]"),
         (numbers.number(Estimate(0.0607, -1.499, 1.984, 9)), "0.06 [-1.50, 1.98]"),
-        (numbers.number(Measured(1.5, 1.0, 2.0, 20, among=4)), "1.50 [1.00, 2.00] (98.75 %)"),
+        (numbers.number(Measured(1.5, 1.0, 2.0, 20, among=4)), "1.50 [1.00, 2.00] (98.75 % interval)"),
         (numbers.percent(Estimate(0.125, 0.1, 0.25, 9), 3), "12.5 [10.0, 25.0] %"),
         (numbers.whole(Measured(3e4, 2e4, math.inf, 9, limit=6e4)), "30,000 [20,000, > 60,000]"),
         (numbers.fixed(-0.001, 2), "0.00"),

@@ -46,7 +46,7 @@ def test_intervals_cover_the_truth_on_recorded_noise(n):
 
 
 def test_an_interval_that_covers_less_says_so():
-    assert [typical([1.0, 3, 2, 5, 4, 6][:n]).caveat for n in (3, 5, 6)] == [" (rough)", " (94 %)", ""]
+    assert [typical([1.0, 3, 2, 5, 4, 6][:n]).caveat for n in (3, 5, 6)] == [" (rough)", " (94 % interval)", ""]
     assert typical([1.0, 3, math.inf, 5, 4]).confidence == 1 - 2 / 2**5
 
 

@@ -161,7 +161,7 @@ def team(samples: Samples) -> Comparison | None:
         leads[label] = samples.speedup(f"{work}/prl", f"{work}/onetbb")
         gains = [samples.speedup(f"{work}/{threads}", serial) for threads in ("prl", "onetbb")]
         lines.append(Row([label, _time(samples.seconds(serial)), *map(_ratio, gains), _ratio(leads[label])]))
-    columns = ("work", "serial, µs", "the team's speedup", "oneTBB's speedup", "team over oneTBB")
+    columns = ("work", "serial, µs", "prl's speedup", "oneTBB's speedup", "prl over oneTBB")
     return _comparison(leads, Table("team", columns, lines))
 
 

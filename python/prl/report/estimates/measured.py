@@ -58,7 +58,7 @@ class Measured(Estimate):
     def caveat(self) -> str:
         if self.mark:
             return f" ({self.mark})"
-        return super().caveat or (f" ({100 - 5 / self.among:.4g} %)" if self.among > 1 else "")
+        return super().caveat or (f" ({100 - 5 / self.among:.4g} % interval)" if self.among > 1 else "")
 
 
 def mark_of(estimate: Estimate | None) -> str:

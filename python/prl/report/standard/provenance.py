@@ -32,8 +32,8 @@ def _source_of(record: Record) -> str:
     """Where a run was taken over from. A path outside the working folder is not stored, but its study is."""
     reused = record["reused"]
     study = reused["record"].partition(".")[0]
-    folder = "" if OMITTED in reused["from"] else f" in {reused['from']}"
-    return f"the study {study}{folder} (commit {record['provenance'].get('commit', 'unknown')})"
+    folder = "" if OMITTED in reused["from"] else f", then stored in {reused['from']}"
+    return f"an earlier run of the study {study} (commit {record['provenance'].get('commit', 'unknown')}{folder})"
 
 
 def commands_table(study: StudyResults) -> Table:
