@@ -1,7 +1,8 @@
 """Writes the stored results into README.md and the manual: PYTHONPATH=python python -m tools.readme
 
 A generated part begins with <!-- KIND: NAME -->, ends with <!-- end -->, and has plots/templates/readme/NAME.md.j2.
-The tool also refreshes the figures that sentences quote (tools/quoted_figures.py), and draws docs/stopwatch.svg.
+The tool also refreshes the figures that sentences quote (tools/quoted_figures.py), draws the pictures in docs/figures,
+and writes the report in results/reference/parts.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ from tools.quoted_figures import figures_without_estimate, with_current_figures
 from tools.readme_parts import ROOT
 
 README = ROOT / "README.md"
-_FIGURE = ROOT / "docs/stopwatch.svg"
+_LIBRARIES = ROOT / "results/reference/libraries/README.md"
 _PART = re.compile(r"(?P<start><!-- \w+: (?P<name>\w+) -->)\n(?:(?!<!--).)*(?P<end><!-- end -->)?", re.DOTALL)
 _STORED_PAGE = re.compile(r"(?P<folder>results/.+?)(?:/studies)?/\w+\.md")
 
@@ -52,7 +53,7 @@ def _estimate(stored: Stored, link: str, name: str) -> Measured | None:
     page = link.partition("#")[0]
     if not (ROOT / page).exists():
         raise ValueError(f"a figure links to {page}, which does not exist")
-    if found := _STORED_PAGE.fullmatch(page):
+    if ROOT / page != _LIBRARIES and (found := _STORED_PAGE.fullmatch(page)):
         return stored(found["folder"]).by_id(name)
     return readme_parts.library_speedups().get(name)
 
@@ -70,7 +71,7 @@ def current_text(page: Path, stored: Stored) -> str:
 
 
 def pages() -> list[Path]:
-    return [README, *sorted(ROOT.glob("docs/*.md"))]
+    return [README, *sorted(ROOT.glob("docs/*.md")), _LIBRARIES]
 
 
 def stored_runs(archives: ExitStack) -> Stored:
@@ -80,14 +81,15 @@ def stored_runs(archives: ExitStack) -> Stored:
 
 def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="tools.readme", description=__doc__)
-    parser.add_argument("pages", nargs="*", type=Path, metavar="PAGE", help="default: all pages, and the figure")
+    parser.add_argument("pages", nargs="*", type=Path, metavar="PAGE", help="default: all pages and pictures")
     options = parser.parse_args(arguments)
     try:
         with ExitStack() as archives:
             stored = stored_runs(archives)
             files = {page: current_text(page.resolve(), stored).encode() for page in options.pages or pages()}
             if not options.pages:
-                files[_FIGURE] = readme_parts.seeds_figure(stored("results/reference/stopwatch"))
+                quick, stopwatch = stored(readme_parts.QUICK_RUN), stored("results/reference/stopwatch")
+                files |= readme_parts.pictures(quick, stopwatch) | readme_parts.report_of_parts()
         for path, content in files.items():
             path.write_bytes(content)
     except (ValueError, OSError) as error:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import cache, partial
@@ -11,34 +12,31 @@ import numpy as np
 
 from benchmarks.compare.groups import read_measured
 from benchmarks.compare.lines import Line as ComparedLine
+from prl.bench.parts.files import PAGE, SAMPLES, files_of_page
 from prl.records import Record
 from prl.report.estimates.measured import Measured
 from prl.report.figures import Figure
 from prl.report.figures.canvas import Canvas
 from prl.report.figures.curves import Line, Panel, lines_figure
 from prl.report.figures.drawing import mode_colour
-from prl.report.pages import screen_text
-from prl.report.results import Results, StudyResults
+from prl.report.results import Results
+from prl.report.standard.figures import phases_figure
 from prl.report.tables import Cell, Row, Table, number_in
 from prl.study.quantities import evaluation_returns, evaluation_times
 from prl.study.records import describe_machine
 from prl.study.records.archive import unpacked
 from prl.study.running.freshness import read_json
+from prl.suite.plots.front import timed_trainings
+from prl.suite.plots.grid_curve import curve_figure, curves_of
 
 ROOT = Path(__file__).resolve().parents[1]
 _REFERENCE = ROOT / "results/reference"
 # The folder is named after the machine that measured the libraries last.
 COMPARE_SAMPLES = next(_REFERENCE.glob("compare-*"), _REFERENCE / "compare-MACHINE")
-_ADVICE = _REFERENCE / "bench-amd-epyc-avx2-2-cores/advice-example.json"
-_QUICK_WIDTH = 80
-_MOST_WORKERS = 16
+_BENCH_SAMPLES = _REFERENCE / "bench-amd-epyc-avx2-2-cores"
+QUICK_RUN = "results/machines/intel-xeon-16-cores-h200.tar.xz"  # the README shows its pictures
 _CURVE_POINTS = 200
 _SEED_ROWS = ("serial", "all-reduce", "Stable-Baselines3")
-
-
-def quick_ending(results: Results) -> str:
-    """The headline and the last line, as that quick run printed them."""
-    return screen_text("readme/quick_ending", {"results": results}, _QUICK_WIDTH)
 
 
 def _without_interval(cell: Cell) -> Cell:
@@ -61,17 +59,6 @@ def named_rows(table: Table) -> list[dict[str, Cell]]:
         }
         for row in table.measured
     ]
-
-
-def ppo_speedups(study: StudyResults) -> Table:
-    """The parallel rows of the PPO document's table of speedups, and the last row of its table of scaling."""
-    speedup, scaling = study.item("speedup"), study.item("scaling")
-    assert isinstance(speedup, Table) and isinstance(scaling, Table)
-    columns = ["workers", "speedup, reported", "speedup, reconstruction", "speedup, prl"]
-    rows = excerpt(speedup, ["configuration", *columns]).rows[1:]
-    largest = excerpt(scaling, columns).rows[scaling.column("workers").index(_MOST_WORKERS)]
-    headings = ["configuration", "workers", "reported", "our reconstruction", "prl"]
-    return Table("speedup", headings, [*rows, Row(["distributed PPO", *largest.cells])])
 
 
 @cache
@@ -116,7 +103,7 @@ def library_versions(document: Record) -> dict[str, str]:
 
 
 def advice() -> Record:
-    return read_json(_ADVICE, "advice")
+    return read_json(_BENCH_SAMPLES / "advice-example.json", "advice")
 
 
 def _median_return(label: str, runs: Sequence[Record]) -> Line:
@@ -137,6 +124,18 @@ def _draw_seeds(stopwatch: Results) -> Canvas:
     return lines_figure([Panel(lines, target, xlabel=across, xscale="log", ylabel="median evaluation return")])
 
 
-def seeds_figure(stopwatch: Results) -> bytes:
-    """The SVG file of the return on HalfCheetah, from the stopwatch's rows that have many seeds."""
-    return Figure("stopwatch", partial(_draw_seeds, stopwatch)).files()["figures/stopwatch.svg"]
+def pictures(quick: Results, stopwatch: Results) -> dict[Path, bytes]:
+    """The SVG files of the README and the manual."""
+    figures = (
+        Figure("modes", partial(phases_figure, timed_trainings(quick)[0])),
+        Figure("scaling", partial(curve_figure, curves_of(quick.studies["workers"]))),
+        Figure("stopwatch", partial(_draw_seeds, stopwatch)),
+    )
+    return {ROOT / "docs" / name: content for figure in figures for name, content in figure.files().items()}
+
+
+def report_of_parts() -> dict[Path, bytes]:
+    """The page and the figures that `make bench FILTER=parts` draws from the stored samples."""
+    with unpacked(_BENCH_SAMPLES / "parts.tar.xz") as folder:
+        files = files_of_page(json.loads((folder / SAMPLES).read_text(encoding="utf-8")))
+    return {_REFERENCE / "parts" / name.replace(PAGE, "README.md"): content for name, content in files.items()}

@@ -20,6 +20,7 @@ from prl.report.numbers import NOTHING
 from prl.report.pages import markdown_text
 from prl.statistics import Estimate
 from prl.study.records.archive import unpacked
+from tools.readme_parts import report_of_parts
 
 CONTEXT = {"commit": "abc", "cpu": "a CPU", "usable_cores": "2"}
 
@@ -97,12 +98,9 @@ def test_the_programs_of_the_filter_have_all_its_rows():
     assert rows.all_names() - present == {f"simulator/bare/gym:{name}" for name in rows.PYTHON_ENVIRONMENTS}
 
 
-def test_the_manual_has_the_page_of_the_stored_samples():
-    (archive,) = ROOT.glob("results/reference/bench-*/parts.tar.xz")
-    with unpacked(archive) as folder:
-        drawn = files.files_of_page(json.loads((folder / files.SAMPLES).read_text()))
-    assert drawn[files.PAGE] == (ROOT / "docs" / files.PAGE).read_bytes()
-    assert all((ROOT / "docs" / name).is_file() for name in drawn)
+def test_the_stored_report_is_that_of_the_stored_samples():
+    for path, content in report_of_parts().items():
+        assert path.read_bytes() == content if path.suffix == ".md" else path.is_file()
 
 
 def test_the_samples_of_an_earlier_release_keep_their_figures_and_are_called_so():
