@@ -29,6 +29,12 @@ def timed_trainings(results: Results) -> list[Training]:
     return trainings_of(study) if study else []
 
 
+def gpu_names(results: Results) -> list[str]:
+    """The devices that the runs have used."""
+    runs = (run for runs in results.records.runs.values() for run in runs.values())
+    return sorted({name for run in runs if (name := (run.get("gpu") or {}).get("device"))})
+
+
 def _bar(run: WholeRun, letters_per_second: float) -> str:
     bar = ""
     elapsed = 0.0
