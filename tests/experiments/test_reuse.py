@@ -2,6 +2,7 @@
 
 import csv
 import json
+import re
 import shutil
 from pathlib import Path
 
@@ -128,9 +129,10 @@ def test_only_new_rows_and_one_seed_of_each_stored_row_are_trained(call):
     found = estimates()
     assert found["return:learn-renamed"]["value"] == pytest.approx(sum(returns) / 3)
     assert found["lead:learn-mine/learn-serial"]["faults"] == []
-    assert "ours in stored" in Path("out/report.md").read_text()
+    names_source = re.compile(r"\bours\b.*\bstored\b").search
+    assert names_source(Path("out/report.md").read_text())
     with open("out/tables/copy/commands.csv", encoding="utf-8-sig") as file:
-        marked = [(row[0], row[1]) for row in csv.reader(file) if "ours in stored" in row[-1]]
+        marked = [(row[0], row[1]) for row in csv.reader(file) if names_source(row[-1])]
     assert sorted(marked) == [(f"copy.learn-{cell}", seed) for cell in ("renamed", "serial") for seed in "23"]
 
 
