@@ -12,6 +12,8 @@ import numpy as np
 
 from benchmarks.compare.groups import read_measured
 from benchmarks.compare.lines import Line as ComparedLine
+from plots.front import timed_trainings
+from plots.grid_curve import curve_figure, curves_of
 from prl.bench.parts.files import PAGE, SAMPLES, files_of_page
 from prl.records import Record
 from prl.report.estimates.measured import Measured
@@ -26,8 +28,6 @@ from prl.study.quantities import evaluation_returns, evaluation_times
 from prl.study.records import describe_machine
 from prl.study.records.archive import unpacked
 from prl.study.running.freshness import read_json
-from prl.suite.plots.front import timed_trainings
-from prl.suite.plots.grid_curve import curve_figure, curves_of
 
 ROOT = Path(__file__).resolve().parents[1]
 _REFERENCE = ROOT / "results/reference"

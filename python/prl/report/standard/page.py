@@ -8,8 +8,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from prl.modes import network_name
-from prl.modes import GPU_LEARNER_LABEL
+from prl.modes import GPU_LEARNER_LABEL, network_name
 from prl.report import numbers
 from prl.report.estimates.fastest import fastest
 from prl.report.estimates.measured import Measured
