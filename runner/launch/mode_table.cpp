@@ -81,7 +81,7 @@ void describe_workers(const RunConfiguration& c, ModeDescriptor& mode) {
   if (mode.collects_on_gpu) {
     refuse_if(mode.central_inference,
               "the kernel steps the environments with the policy inside; use --inference workers", mode);
-    refuse_if(c.agreement != Agreement::kNone, "GPU collection has one learner; use --agreement none", mode);
+    refuse_if(c.agreement != Agreement::kNone, "--collect gpu has one learner; use --agreement none", mode);
     refuse_if(mode.asynchronous,
               "one kernel launch collects a whole round of all environments; use --schedule sync or pipelined", mode);
   }
