@@ -16,6 +16,8 @@ from program import PRL, train
 FOLDER = PRL.parent / "tests" / "stand_in"
 STAND_IN = FOLDER / "prl"
 TORCH_CUDA = FOLDER / "torch" / "libtorch_cuda.so"
+# The stand-in copies the whole replay buffer for each batch that is drawn from it. No test here fills this one.
+SHORT_REPLAY = "--replay-capacity 4096"
 
 
 def without_libtorch(folder: Path) -> Path:

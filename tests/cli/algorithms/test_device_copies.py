@@ -2,7 +2,7 @@
 
 import pytest
 from program import ROUND_STEPS, counted
-from stand_in import logged_copies, train_on_stand_in
+from stand_in import SHORT_REPLAY, logged_copies, train_on_stand_in
 
 # An update sends its observations and the outputs' two derivatives, and fetches the two outputs and the gradient.
 OF_A_SHARD = 6
@@ -40,7 +40,7 @@ def test_an_update_copies_its_weights_and_each_shards_gradient_once(tmp_path, op
 
 @pytest.mark.parametrize(("replay", "of_an_update"), [("uniform", 1), ("prioritised", 2)])
 def test_dqn_sends_only_its_batches_and_fetches_only_priorities_between_updates(tmp_path, replay, of_an_update):
-    options = f"--algorithm dqn --preset tuned --replay {replay} --tau 0.1 --target-interval 1"
+    options = f"--algorithm dqn --preset tuned --replay {replay} --tau 0.1 --target-interval 1 {SHORT_REPLAY}"
     copies, record = copies_of_second_round(tmp_path, options)
     # The weights and the sum of the losses come back once a round.
     assert copies <= of_an_update * ROUND_STEPS // 4 + 2

@@ -4,7 +4,7 @@ import numpy as np
 import pytest
 from program import ENVIRONMENTS, ROOT, ROUND_STEPS, counted, expect_usage_error, read_json, run, small, train
 from record_schema import faults_of
-from stand_in import STAND_IN, logged_copies, train_on_stand_in
+from stand_in import SHORT_REPLAY, STAND_IN, logged_copies, train_on_stand_in
 
 # An update moves most weights by about the learning rate, which is ten times the tolerance.
 RUN = "--rounds 3 --learning-rate 0.001"
@@ -17,9 +17,10 @@ TRUNCATED = "--env Pendulum-v1 --envs 2 --steps-per-round 500"
 # The GPU shuffles its own rollouts in another order than the CPU, which one minibatch does not show.
 WHOLE_ROUND = f"--minibatch {ROUND_STEPS} --epochs 2"
 PROCESSES = "--collect processes --workers 2"
-SAC = "--algorithm sac --env Pendulum-v1"
-SOFT_DQN = f"--algorithm dqn {NORMALISED} --tau 0.02 --target-interval 2 --anneal-learning-rate true"
-PRIORITISED = "--algorithm dqn --replay prioritised --first-priority error --n-step 3 --train-every 32"
+SAC = f"--algorithm sac --env Pendulum-v1 {SHORT_REPLAY}"
+DQN = f"--algorithm dqn {SHORT_REPLAY}"
+SOFT_DQN = f"{DQN} {NORMALISED} --tau 0.02 --target-interval 2 --anneal-learning-rate true"
+PRIORITISED = f"{DQN} --replay prioritised --first-priority error --n-step 3 --train-every 32"
 REINFORCE = "--algorithm reinforce --env CartPole-v1"
 # With less damping, conjugate gradient magnifies rounding so much that one shard and two differ on the CPU too.
 TRPO = "--algorithm trpo --cg-steps 5 --cg-damping 0.1 --sde false"
@@ -66,7 +67,7 @@ def assert_same_learning(folder, record, expected):
         # The replay is overwritten within a round.
         (f"{SAC} --replay-capacity 100 --hidden 17,9", "tensors"),
         (f"{NOISE} --algorithm vtrace {PROCESSES} --inference learner", "tensors"),
-        (f"--algorithm dqn {PROCESSES}", "tensors"),
+        (f"{DQN} {PROCESSES}", "tensors"),
         (f"{NOISE} --algorithm dqn --batch 4 --replay-capacity 100", "tensors"),
         ("--env CartPole-v1 --algorithm vtrace --recurrent lstm --steps-per-round 64", "autograd"),
         ("--env Pendulum-v1 --collect mpi --workers 2 --agreement all-reduce", "autograd"),
@@ -87,7 +88,7 @@ def assert_same_learning(folder, record, expected):
         (f"{TRPO} --env CartPole-v1 --activation relu --collect mpi --workers 2 --agreement all-reduce", "autograd"),
         (f"{SOFT_DQN} --dueling true --double-q true --max-gradient-norm 0.1 --learning-starts 300", "tensors"),
         (f"{PRIORITISED} --double-q false --td-loss squared --target-interval 5", "tensors"),
-        ("--algorithm dqn --collect threads --schedule async --publish-weights false", "tensors"),
+        (f"{DQN} --collect threads --schedule async --publish-weights false", "tensors"),
         (f"{SOFT_DQN} --shards 2 --learner-threads 2", "autograd"),
     ],
     ids=range(36),
@@ -234,7 +235,7 @@ def test_every_copy_of_weights_samples_and_gradients_is_counted(tmp_path, option
     [
         # Random actions get about 22 in CartPole, -0.67 in Aim and 0.67 in Leavers.
         (f"{REINFORCE} --hidden 16 --rounds 40 --learning-rate 0.02 {REWARD_TO_GO} --episodes 16 --envs 16", 100),
-        (f"--algorithm sac {AIM} --preset fast --learning-starts 128 --steps 384 --temperature 0.02", -0.05),
+        (f"{SAC} {AIM} --preset fast --learning-starts 128 --steps 384 --temperature 0.02", -0.05),
         (f"--algorithm ippo {LEAVERS} --hidden 16 --envs 8 --steps-per-round 256 --steps 2048 --minibatch 64", 1.9),
         (f"--algorithm mappo {LEAVERS} --hidden 16 --envs 8 --steps-per-round 256 --steps 2048 --minibatch 64", 1.9),
         ("--algorithm trpo --env CartPole-v1 --hidden 16 --epochs 2 --rounds 12", 100),
@@ -249,7 +250,7 @@ def test_a_small_task_is_learned_on_the_device(tmp_path, options, least_return):
 
 
 def test_every_copy_of_the_autograd_learner_is_counted(tmp_path):
-    record = train_on_stand_in(tmp_path, "--algorithm dqn --shards 2 --device cuda --rounds 1", PRL_STAND_IN_LOG="log")
+    record = train_on_stand_in(tmp_path, f"{DQN} --shards 2 --device cuda --rounds 1", PRL_STAND_IN_LOG="log")
     sizes = [copy.size for copy in logged_copies(tmp_path / "log")]
     counts = [counted(record, purpose) for purpose in record["communication"]]
     assert tuple(map(sum, zip(*counts, strict=True))) == (sum(sizes), len(sizes))

@@ -2,7 +2,7 @@
 
 import pytest
 from program import read_json, run
-from stand_in import STAND_IN, without_libtorch
+from stand_in import SHORT_REPLAY, STAND_IN, without_libtorch
 
 from prl.study.costs.calibration import StepCosts
 from prl.study.machine import gpu
@@ -42,6 +42,8 @@ def test_it_trains_with_the_learner_that_it_names_or_is_left_out(tmp_path, build
     options |= SIZES | {"--record": "run.json"}
     if batch_option := BATCH_OPTIONS.get(cell.option("algorithm"), "--minibatch"):
         options[batch_option] = "64"
+    if cell.option("algorithm") in ("sac", "dqn"):
+        options.update([SHORT_REPLAY.split()])
     if cell.option("algorithm") == "reinforce":
         del options["--envs"], options["--steps-per-round"]
     outcome = run(["train", *(word for pair in options.items() for word in pair)], tmp_path, program=build.program)
