@@ -309,7 +309,8 @@ if(PRL_NATIVE AND CMAKE_BUILD_TYPE STREQUAL "Release")
   prl_add_long_pytest(package 150 -n 2 tests/package)
   set_tests_properties(pytest_package PROPERTIES LABELS reports)
 endif()
-prl_add_long_pytest(benchmarks 70 -n ${prl_half_and_one} tests/benchmarks)
+# This group ends last, and then has the machine to itself.
+prl_add_long_pytest(benchmarks 70 -n ${prl_cores_and_one} tests/benchmarks)
 # `.ci/run reports` runs the tests with this label, and `.ci/run program` all others.
 set_property(TEST pytest_cli_reports pytest_python pytest_pages pytest_benchmarks APPEND PROPERTY LABELS reports)
 
