@@ -1,7 +1,8 @@
 """Lints the files that were added after the first release: `make lint`.
 
 ruff, clang-format and clang-tidy check all of them, and mypy those that are not tests. Files of that release are
-exempt, also after a move. clang-tidy takes minutes, so it skips a file that has passed with the same inputs.
+exempt, also after a move. clang-tidy takes minutes, so it skips a file that has passed with the same inputs. Most of
+its time goes to headers, so it reads the files of a unity build as one. A file with a finding is then read alone.
 """
 
 from __future__ import annotations
@@ -25,6 +26,10 @@ ROOT = Path(__file__).resolve().parent.parent
 GCC_ONLY = re.compile(r' (-include ("[^"]*|\S*)cmake_pch\.hxx"?|-Winvalid-pch|--param=\S+)')
 # With its default of 225,000 states a function, the static analyzer takes most of the time of `make lint`.
 ANALYZER_BUDGET = ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=10000")
+# The analyzer would skip a function that it has followed from a caller, who may now be in another file.
+EVERY_FUNCTION = ("--extra-arg=-Xclang", "--extra-arg=-analyzer-inlining-mode=all")
+# In joined files, a use in the next file would hide that such a declaration is unused.
+USING_DECLARATION = re.compile(r"^ *using [\w:]+;", re.MULTILINE)
 PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "prl" / "clang-tidy"
 LINT_SETTINGS = ("tools/requirements-lint.txt", "tools/lint.py")
 
@@ -70,6 +75,14 @@ def for_clang(units: Sequence[dict[str, str]]) -> list[dict[str, str]]:
     return made
 
 
+def commands_by_file(units: Sequence[dict[str, str]]) -> dict[str, str]:
+    """One line for each target that compiles the file, since clang-tidy reads it once for each."""
+    by_file: dict[str, str] = {}
+    for unit in units:
+        by_file[unit["file"]] = by_file.get(unit["file"], "") + unit["command"] + "\n"
+    return by_file
+
+
 def commands_for(files: Sequence[str], database: Path) -> list[list[str]]:
     python = [name for name in files if name.endswith(".py")]
     checks = [
@@ -96,28 +109,71 @@ def inputs_digest(root: Path, unit: str, compiler_command: str) -> str:
     return hashlib.sha256(inputs.encode()).hexdigest()
 
 
-def passes(command: Sequence[str]) -> bool:
+def execute(command: Sequence[str]) -> subprocess.CompletedProcess[str]:
     program = Path(sys.executable).with_name(command[0])
     # clang-tidy can take minutes, so it gives way to the tests that CI runs beside it.
     nice = ["nice"] if command[0] == "clang-tidy" else []
-    result = subprocess.run([*nice, str(program), *command[1:]], cwd=ROOT, capture_output=True, text=True, check=False)
+    return subprocess.run([*nice, str(program), *command[1:]], cwd=ROOT, capture_output=True, text=True, check=False)
+
+
+def passes(command: Sequence[str]) -> bool:
+    result = execute(command)
     if result.returncode != 0:
         unit = f" on {command[-1]}" if command[0] == "clang-tidy" else ""
         print(f"lint: {command[0]} failed{unit}\n{result.stdout}{result.stderr}", flush=True)
     return result.returncode == 0
 
 
-def passes_or_has_passed(command: Sequence[str], compiler_commands: dict[str, str]) -> bool:
-    if command[0] != "clang-tidy":
-        return passes(command)
-    unit = command[-1]
-    mark = PASSED / inputs_digest(ROOT, unit, compiler_commands.get(str(ROOT / unit), ""))
-    if not mark.exists() and not passes(command):
-        return False
+def suspects_among(commands: Sequence[list[str]]) -> list[list[str]]:
+    """Lints the joined text of the commands' files, and returns the commands whose file may have a fault.
+
+    A file of #include lines would not do, since the analyzer and some checks look only at the main file.
+    """
+    *words, first = commands[0]
+    texts = [(ROOT / command[-1]).read_bytes() + b"\n" for command in commands]
+    with tempfile.TemporaryDirectory() as folder:
+        joined, overlay = Path(folder, "joined.cpp"), Path(folder, "overlay.json")
+        joined.write_bytes(b"".join(texts))
+        entry = {"type": "file", "name": str(ROOT / first), "external-contents": str(joined)}
+        overlay.write_text(json.dumps({"version": 0, "use-external-names": False, "roots": [entry]}), encoding="utf-8")
+        result = execute([*words, *EVERY_FUNCTION, f"--vfsoverlay={overlay}", first])
+    if result.returncode == 0:
+        return []
+    findings = re.findall(r"^(.*):(\d+):\d+: error: ", result.stdout, re.MULTILINE)
+    # Any file may be at fault after a crash, a finding in a header, or an error that stops the analyzer.
+    is_complete = result.returncode == 1 and "clang-diagnostic-error" not in result.stdout
+    if not is_complete or {path for path, _ in findings} != {str(ROOT / first)}:
+        return list(commands)
+    command_of_line = [command for command, text in zip(commands, texts, strict=True) for _ in text.splitlines()]
+    return [command_of_line[int(line) - 1] for _, line in findings]
+
+
+def batches_of(commands: Sequence[list[str]], compiler_commands: dict[str, str]) -> list[list[list[str]]]:
+    """The clang-tidy commands of one unity build form a batch. Every other command is a batch of its own."""
+    batches: dict[str | int, list[list[str]]] = {}
+    for number, command in enumerate(commands):
+        path = ROOT / command[-1]
+        compiled = compiler_commands.get(str(path), "") if command[0] == "clang-tidy" else ""
+        can_join = compiled and not USING_DECLARATION.search(path.read_text(encoding="utf-8"))
+        # Only the files of a unity build have the same object file.
+        batches.setdefault(compiled.replace(str(path), "") if can_join else number, []).append(command)
+    return list(batches.values())
+
+
+def count_passes(batch: Sequence[list[str]], compiler_commands: dict[str, str]) -> int:
+    """How many of the batch's commands pass, or have passed with the same inputs."""
+    if batch[0][0] != "clang-tidy":
+        return sum(map(passes, batch))
+    units = [command[-1] for command in batch]
+    marks = [PASSED / inputs_digest(ROOT, unit, compiler_commands.get(str(ROOT / unit), "")) for unit in units]
+    due = [command for command, mark in zip(batch, marks, strict=True) if not mark.exists()]
+    suspects = suspects_among(due) if len(due) > 1 else due
+    passed = [mark for command, mark in zip(batch, marks, strict=True) if command not in suspects or passes(command)]
     with suppress(OSError):  # a home folder that cannot be written costs only time
         PASSED.mkdir(parents=True, exist_ok=True)
-        mark.touch()
-    return True
+        for mark in passed:
+            mark.touch()
+    return len(passed)
 
 
 def main() -> int:
@@ -134,10 +190,11 @@ def main() -> int:
         parser.exit(2, f"lint: {error}: run make lint\n")
     with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         Path(folder, "compile_commands.json").write_text(json.dumps(units), encoding="utf-8")
-        by_file = {unit["file"]: unit["command"] for unit in units}
-        results = list(pool.map(lambda one: passes_or_has_passed(one, by_file), commands_for(files, Path(folder))))
-    print(f"lint: {sum(results)} of {len(results)} checks passed")
-    return 0 if all(results) else 1
+        by_file = commands_by_file(units)
+        commands = commands_for(files, Path(folder))
+        passed = sum(pool.map(lambda batch: count_passes(batch, by_file), batches_of(commands, by_file)))
+    print(f"lint: {passed} of {len(commands)} checks passed")
+    return 0 if passed == len(commands) else 1
 
 
 if __name__ == "__main__":
