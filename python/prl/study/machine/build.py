@@ -83,10 +83,10 @@ class Build:
         return identity
 
     def _cells_with(self, options: dict[str, str]) -> list[dict[str, Any]]:
-        def has_options(cell: dict[str, Any]) -> bool:
-            return all(option_value(cell.get(key, value)) == value for key, value in options.items())
-
-        return list(filter(has_options, self.cells))
+        cells = list(self.cells)
+        for key, value in options.items():
+            cells = [cell for cell in cells if option_value(cell.get(key, value)) == value]
+        return cells
 
     def reason_unavailable(self, collect: str, inference: str, agreement: str) -> str:
         """Why the runner refuses this cell of its matrix, or lacks its device; empty if it does not, or does not say."""

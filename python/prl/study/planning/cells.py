@@ -234,7 +234,7 @@ def check_modes(cell: Configuration, build: Build) -> None:
         keys.append("agreement")
     for key in keys:
         if cell.option(key) and "{" not in cell.option(key):
-            known = {option_value(mode[key]) for mode in build.cells}
+            known = set(map(option_value, {mode[key] for mode in build.cells}))
             check_names(f"{place_of(cell)}: {key}", "value", [cell.option(key)], known)
 
 

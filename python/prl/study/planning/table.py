@@ -166,7 +166,7 @@ def _filled(row: Values, values: Values) -> Values:
 
 
 def is_planned(name: str, cells: Collection[str]) -> bool:
-    return "*" not in name and any(cell == name or match(cell, name) or match(name, cell) for cell in cells)
+    return "*" not in name and (name in cells or any(match(cell, name) or match(name, cell) for cell in cells))
 
 
 def tables_of(study: str, entry: Values, parameters: Values, cells: Collection[str]) -> list[DeclaredTable]:

@@ -107,7 +107,7 @@ def _group(name: str, comment: str, keys: Options, modes: list[Mode], seconds: C
     usual = max(counts.values(), key=list(counts.values()).count, default=[])
     cells: dict[str, Options] = {"serial": {}}
     for mode in modes:
-        cell = mode.options
+        cell = dict(mode.options)
         if mode.asynchronous:
             cell["schedule"] = "async"
         if mode.form != AUTO and counts[mode.name] != usual:

@@ -6,6 +6,7 @@ import math
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from functools import cached_property
 
 from prl import scaling_rule
 from prl.modes import (
@@ -83,7 +84,7 @@ class Mode:
         parts = [self.place] if self.form == SYNCHRONOUS else [self.place, self._usual_form.workers]
         return [_WORDS.get(part, part) for part in parts]
 
-    @property
+    @cached_property
     def label(self) -> str:
         place_and_form = self.place, self._usual_form
         rows = (row for row in MODES if (row.place, row.form) == place_and_form and not row.spares_a_core)
@@ -110,7 +111,7 @@ class Mode:
     def learner_threads(self) -> int:
         return int(self.options.get("learner-threads", 1))
 
-    @property
+    @cached_property
     def options(self) -> Options:
         if self.form == AUTO:
             return options_of(AUTO.options.split())
