@@ -150,6 +150,7 @@ void ThreadTuner::forget_former_work(const Window& window) {
   for (auto& [threads, age] : next_trial_) age = exceeds(threads, chosen_) ? 0.0 : std::min(age, latest);
   chosen_at_seconds_ = age_seconds_;
   unjudged_.reset();
+  serial_factor_.reset();
   first_window_ = {};
   last_windows_ = {};
 }
@@ -205,8 +206,10 @@ void ThreadTuner::begin_due_trial() {
   for (const ThreadCounts wanted : candidates) {
     if (begin_trial_if_due(wanted)) return;
   }
-  const double serial_seconds = usual_window().round_seconds() * chosen_.cores();
-  if (is_cheap(serial_seconds, age_seconds_)) begin_trial_if_due({1, 1});
+  const double round_seconds = usual_window().round_seconds();
+  // The estimate is noisy, so it is trusted only with short rounds.
+  const bool seems_short = serial_factor_ && round_seconds * *serial_factor_ <= kWindowSeconds;
+  if (seems_short || is_cheap(round_seconds * chosen_.cores(), age_seconds_)) begin_trial_if_due({1, 1});
 }
 
 double ThreadTuner::pause_after_loss(double lost_seconds, bool may_recover) const {
@@ -254,6 +257,15 @@ void ThreadTuner::end_trial(const Trial& trial) {
   unjudged_ = trial;
 }
 
+// By Amdahl's law, T(n) = s + p / n. Where a few threads less hardly matter, the serial run may be the fastest of all.
+void ThreadTuner::estimate_serial_factor(const Trial& trial, double speedup) {
+  const double many = chosen_.cores();
+  const double few = trial.threads.cores();
+  if (few >= many) return;
+  const double divided = (1 / speedup - 1) / (1 / few - 1 / many);
+  serial_factor_ = std::clamp(1 + divided * (1 - 1 / many), 1.0, many);
+}
+
 void ThreadTuner::judge(const Trial& trial) {
   const Window usual = usual_window();
   const double speedup = usual.step_seconds() / trial.timed.step_seconds();
@@ -273,12 +285,14 @@ void ThreadTuner::judge(const Trial& trial) {
     // Each further gain of fewer threads also adds to what a trial of the most threads would lose.
     const ThreadCounts most = within_limit(limit());
     if (!has_more && most != chosen_) next_trial_[most] += kPausePerLostSecond * gained_seconds;
+    serial_factor_.reset();
     chosen_ = trial.threads;
     chosen_at_seconds_ = age_seconds_;
     first_window_ = trial.timed;
     last_windows_ = {Window{}, trial.timed};
     if (running_ != chosen_) run_with(chosen_);
   } else {
+    estimate_serial_factor(trial, speedup);
     const double lost_seconds = trial.whole.seconds() - usual.step_seconds() * trial.whole.steps;
     next_trial_[trial.threads] = age_seconds_ + pause_after_loss(lost_seconds, has_more && speedup > kHopelessSpeedup);
   }

@@ -87,6 +87,7 @@ class ThreadTuner {
   double excess_of_step(std::size_t phase, const Trial& trial) const;
   int judge_phase(std::size_t phase, const Trial& trial, int places);
   bool wins(const Trial& trial) const;
+  void estimate_serial_factor(const Trial& trial, double speedup);
   void judge(const Trial& trial);
   void end_trial(const Trial& trial);
   void run_with(ThreadCounts threads);
@@ -100,6 +101,7 @@ class ThreadTuner {
   bool suspects_change_ = false;  // The choice's latest window showed other work.
   ThreadCounts chosen_;
   ThreadCounts running_;  // It differs from chosen_ during a trial.
+  std::optional<double> serial_factor_;  // the serial run's estimated seconds over the choice's
   double age_seconds_ = 0.0;
   double chosen_at_seconds_ = 0.0;   // the age at which a trial last won, the work changed, or cores became free
   double learning_work_ = 0.0;       // the last round's seconds of learning times its threads

@@ -245,6 +245,15 @@ TEST_CASE("the tuner descends a long list of learner threads whose largest count
   }
 }
 
+TEST_CASE("the tuner finds the serial run behind a plateau of many threads") {
+  // As DQN on 16 cores: any division costs more than it gains, and the most threads lose least.
+  const RoundTime time_of = [](ThreadCounts threads) {
+    return threads.cores() == 1 ? 4e-3 : 5e-3 + 4e-3 / threads.cores();
+  };
+  ThreadTuner tuner(ladder(16), ladder(16));
+  CHECK(share_of_best(tuner, time_of, 16, 3.0) > 0.9);
+}
+
 TEST_CASE("only rollout threads whose steps block may be more than the cores") {
   const Training training{4.0, 0.05};
   ThreadTuner tuner(rollout_counts(64), ladder(16), 2);
