@@ -73,7 +73,7 @@ class Cost:
     encode_seconds: float
     decode_seconds: float
     encoded_bytes: float
-    decoded_once: bool = False  # An all-reduced codec decodes only the sum, and others decode every worker's gradient
+    decoded_once: bool = False  # PowerSGD decodes only the sum, and other codecs decode every worker's gradient
 
     def computing_seconds(self) -> float:
         return self.encode_seconds + (1 if self.decoded_once else 2) * self.decode_seconds
@@ -82,7 +82,7 @@ class Cost:
 def median_cost(runs: Sequence[Record], codec: str, floats: int) -> Cost:
     costs = [run["codecs"][codec][str(floats)] for run in runs]
     medians = {key: float(np.median([cost[key] for cost in costs])) for key in costs[0]}
-    return Cost(**medians, decoded_once=codec.startswith(("power-sgd", "random-k")))
+    return Cost(**medians, decoded_once=codec.startswith("power-sgd"))
 
 
 def exchange_model_seconds(floats: int, cost: Cost | None, bytes_per_second: float) -> float:
