@@ -100,7 +100,7 @@ class ThreadTuner {
   bool learns_briefly_ = false;   // Learning is too short to gain from several threads.
   bool suspects_change_ = false;  // The choice's latest window showed other work.
   ThreadCounts chosen_;
-  ThreadCounts running_;  // It differs from chosen_ during a trial.
+  ThreadCounts running_;                 // It differs from chosen_ during a trial.
   std::optional<double> serial_factor_;  // the serial run's estimated seconds over the choice's
   double age_seconds_ = 0.0;
   double chosen_at_seconds_ = 0.0;   // the age at which a trial last won, the work changed, or cores became free
