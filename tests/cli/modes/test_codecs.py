@@ -61,8 +61,8 @@ def test_processes_and_ranks_end_with_the_same_bits(tmp_path: Path, codec: str) 
         ("--codec fp16", "give --collect processes or mpi and --agreement all-reduce"),
         ("--codec fp16 --collect threads --workers 2 --agreement all-reduce", "--collect processes or mpi"),
         ("--codec fp16 --collect mpi --workers 2 --agreement all-reduce --all-reduce ring", "--all-reduce ring"),
-        ("--codec top-k:2 --collect mpi --workers 2 --agreement all-reduce", "--codec 'top-k:2' is unknown: give none"),
-        ("--codec zip", "--codec 'zip' is unknown: give none"),
+        ("--codec top-k:2 --collect mpi --workers 2 --agreement all-reduce", "--codec: 'top-k:2' is unknown: give none"),
+        ("--codec zip", "--codec: 'zip' is unknown: give none"),
     ],
 )
 def test_what_cannot_be_encoded_is_refused(tmp_path: Path, options: str, message: str) -> None:
