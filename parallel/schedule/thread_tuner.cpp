@@ -257,7 +257,7 @@ void ThreadTuner::end_trial(const Trial& trial) {
   unjudged_ = trial;
 }
 
-// By Amdahl's law, T(n) = s + p / n. Where a few threads less hardly matter, the serial run may be the fastest of all.
+// Extrapolates a trial of fewer threads to the serial run, by Amdahl's law: T(n) = s + p / n.
 void ThreadTuner::estimate_serial_factor(const Trial& trial, double speedup) {
   const double many = chosen_.cores();
   const double few = trial.threads.cores();
