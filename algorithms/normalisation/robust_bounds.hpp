@@ -14,6 +14,9 @@
 // E[r^2] / E[|r|] is the size of the rewards that make up the return. It exceeds the deviation of G where rewards have an
 // offset, or come only at the end of a long episode.
 //
+// A rare large reward may be what the task is about, and u must follow it before the policy has settled without it. So a
+// reward enters G clipped at 100 u. Only one beyond 10,000 u is taken for invalid, and enters G clipped at 10 u.
+//
 // Source: Huber's proposal 2, in "Robust estimation of a location parameter" (1964), with one step for each batch.
 #pragma once
 
@@ -29,6 +32,7 @@ namespace prl {
 
 // The input layer clips at the same distance, so the statistics are those of what the network sees.
 inline constexpr auto kSampleReach = static_cast<double>(kNormalisedBound);
+inline constexpr double kRareRewardReach = 100.0;
 // For the learner. A rare large reward may decide which action is best, so it is clipped later than in the statistics.
 inline constexpr float kRobustRewardBound = 10'000.0F;
 // A replay buffer repeats an invalid reward for the whole run. With 1,000, three of them kept SAC from learning.
@@ -42,6 +46,12 @@ struct SampleBounds {
 inline SampleBounds bounds_around(double low, double high, double scale) {
   const double reach = kSampleReach * (scale > 0.0 ? scale : 1.0);
   return {low - reach, high + reach};
+}
+
+inline double clipped_for_return(double reward, double unit) {
+  const bool is_invalid = std::abs(reward) > static_cast<double>(kRobustRewardBound) * unit;
+  const double reach = (is_invalid ? kSampleReach : kRareRewardReach) * unit;
+  return std::clamp(reward, -reach, reach);
 }
 
 // The lower and the upper quartile. Reorders `samples`, of which there must be one at least.

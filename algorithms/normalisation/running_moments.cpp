@@ -60,7 +60,6 @@ void RunningMoments::bound_observations(const SegmentView& segment, int first, i
 void RunningMoments::bound_rewards(const SegmentView& segment, int first, int end, Shard& shard) const {
   double unit = is_first_batch() ? 0.0 : robust_reward_unit();
   if (unit > 0.0) {
-    shard.bounds[observed_] = bounds_around(mean_of(observed_), mean_of(observed_), unit);
     shard.bounds[observed_ + 1] = bounds_around(0.0, 0.0, unit);
     return;
   }
@@ -73,7 +72,6 @@ void RunningMoments::bound_rewards(const SegmentView& segment, int first, int en
   if (shard.samples.empty()) return;
   if (is_first_batch()) unit = quartiles_of(shard.samples).high;
   if (unit == 0.0) unit = sparse_scale(shard.samples, 0.0F);
-  shard.bounds[observed_] = {};  // G is made of bounded rewards
   shard.bounds[observed_ + 1] = bounds_around(0.0, 0.0, unit);
 }
 
@@ -116,11 +114,9 @@ void RunningMoments::add_trajectory(const TrajectoryView& trajectory, int steps,
   double* const sums = shard.sums.data();
   double* const deviations = sums + 1;
   double* const squares = deviations + features_;
-  const auto bounded = [bounds](std::size_t feature, double value) {
-    return std::min(std::max(value, bounds[feature].low), bounds[feature].high);
-  };
   const auto add = [&](std::size_t feature, double value) {
-    const double deviation = bounded(feature, value) - static_cast<double>(means[feature]);
+    const double bounded = std::min(std::max(value, bounds[feature].low), bounds[feature].high);
+    const double deviation = bounded - static_cast<double>(means[feature]);
     deviations[feature] += deviation;
     squares[feature] += deviation * deviation;
   };
@@ -131,8 +127,8 @@ void RunningMoments::add_trajectory(const TrajectoryView& trajectory, int steps,
     if (observed_ == features_) continue;
     auto reward = static_cast<double>(trajectory.rewards[t]);
     if (robust_) {
-      reward = bounded(observed_ + 1, reward);
       add(observed_ + 1, std::abs(reward));
+      reward = clipped_for_return(reward, bounds[observed_ + 1].high / kSampleReach);
     }
     discounted_return = gamma_ * discounted_return + reward;
     add(observed_, discounted_return);

@@ -45,7 +45,7 @@ class RunningMoments {
   // Threads may measure several shards at once.
   struct Shard {
     AlignedBuffer<double> sums;        // as sums_
-    std::vector<SampleBounds> bounds;  // of every feature; infinite with standard normalisation
+    std::vector<SampleBounds> bounds;  // of every feature; infinite for G, and with standard normalisation
     // The batch, for features that have no scale yet. Both keep their capacity from one batch to the next.
     std::vector<const float*> observations;
     std::vector<float> samples;

@@ -56,6 +56,12 @@ torch::Tensor clipped_around(const torch::Tensor& samples, const torch::Tensor& 
   return samples.clamp(low - reach, high + reach);
 }
 
+torch::Tensor clipped_for_return(const torch::Tensor& rewards, const torch::Tensor& unit) {
+  const torch::Tensor is_invalid = rewards.abs() > unit * kRobustRewardBound;
+  const torch::Tensor reach = torch::where(is_invalid, unit * kSampleReach, unit * kRareRewardReach);
+  return rewards.clamp(-reach, reach);
+}
+
 torch::Tensor is_first_batch(const BufferLayout& buffers, const torch::Tensor& parameters) {
   return part_of(parameters, buffers.offset, 1) == 0.0;
 }
@@ -147,14 +153,10 @@ void update_statistics(const NetworkLayout& layout, const torch::Tensor& paramet
   if (spec.normalise_rewards && spec.robust_normalisation) {
     const torch::Tensor is_first = is_first_batch(buffers, parameters);
     const torch::Tensor sizes = sorted_columns(few_rows_of(rewards.abs().view({-1, 1})));
-    const torch::Tensor unit_so_far = robust_reward_unit(buffers, parameters).masked_fill_(is_first, 0.0);
-    const torch::Tensor unit = with_sparse_scales(torch::where(is_first, upper_quartiles(sizes), unit_so_far), sizes);
-    const torch::Tensor zero = torch::zeros_like(unit);
-    const torch::Tensor clipped = clipped_around(rewards, zero, zero, unit);
-    const torch::Tensor returns = discounted_returns(clipped, ends, gamma, running).view({-1, 1});
-    const torch::Tensor mean = part_of(parameters, buffers.variances_offset() - 2, 1);
-    samples.push_back(torch::where(unit_so_far == 0.0, returns, clipped_around(returns, mean, mean, unit)));
-    samples.push_back(clipped.abs().view({-1, 1}));
+    const torch::Tensor dense = torch::where(is_first, upper_quartiles(sizes), robust_reward_unit(buffers, parameters));
+    const torch::Tensor unit = one_for_zero(with_sparse_scales(dense, sizes));
+    samples.push_back(discounted_returns(clipped_for_return(rewards, unit), ends, gamma, running).view({-1, 1}));
+    samples.push_back(rewards.abs().clamp_max_(unit * kSampleReach).view({-1, 1}));
   } else if (spec.normalise_rewards) {
     samples.push_back(discounted_returns(rewards, ends, gamma, running).view({-1, 1}));
   }

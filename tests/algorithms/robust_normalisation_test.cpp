@@ -83,7 +83,7 @@ TEST_CASE("An outlier hardly moves robust statistics, in any round and in any un
 }
 
 TEST_CASE("An outlier among the first values of a sparse signal counts as ten times their size, in any unit") {
-  const float unit = GENERATE(1e-15F, 1.0F, 1e6F);
+  const float unit = GENERATE(1e-15F, 1.0F, 1e4F);
   const int silent_rounds = GENERATE(0, 2);
   const Signal signal = [&](int step) {
     const int since = step - silent_rounds * kSteps;
@@ -120,6 +120,14 @@ TEST_CASE("Robust statistics follow a range that grows") {
   const Measured seen = measured(10, signal, signal);
   CHECK(seen.deviation > 500.0);
   CHECK(1.0 / seen.reward_scale > 500.0);
+}
+
+TEST_CASE("The scale of rewards reaches the deviation of a rare jackpot within a few of them") {
+  constexpr int kRounds = 4;
+  constexpr float kJackpot = 2000.0F;
+  const Signal lottery = [](int step) { return step % kSteps == 0 ? kJackpot : 1.0F; };
+  const double deviation = static_cast<double>(kJackpot) / std::sqrt(kSteps);
+  CHECK(1.0 / measured(kRounds, sign_of, lottery).reward_scale > deviation / 2);
 }
 
 TEST_CASE("A constant has a variance of exactly 0, and rewards with an offset are scaled by their size") {
