@@ -44,7 +44,7 @@ void AutogradNetwork::forward_part(int /*part*/, const float* parameters, const 
 void AutogradNetwork::backward_part(int /*part*/, const float* /*parameters*/, const float* d_heads,
                                     const float* d_values, std::span<float> gradient) {
   NetworkDevice::run([&] {
-    const auto& [heads, values, states] = graph_->outputs;
+    const auto& [heads, values, states, log_stds] = graph_->outputs;
     const auto beside = [](const torch::Tensor& outputs, const float* derivatives) {
       return moved_to(CopyPurpose::kGradients, view_of(derivatives, outputs.sizes()), outputs.device());
     };

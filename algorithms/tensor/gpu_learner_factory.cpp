@@ -26,7 +26,6 @@ std::string_view why_no_gpu_learner(const RuleSetting& setting, const NetworkSpe
   if (!reason.empty()) return reason;
   if (network.module != nullptr) return "the network is a module in an interpreter of its own";
   if (network.recurrent) return "the learner on tensors has no LSTM";
-  if (network.sde) return "the learner on tensors has no state-dependent exploration";
   if (network.masked) return "the learner on tensors has no action masks";
   if (network.action_kind == ActionKind::kMultiDiscrete) return "the learner on tensors has no MultiDiscrete actions";
   const bool has_replay = descriptor_of(setting).capabilities.takes_single_rollouts;

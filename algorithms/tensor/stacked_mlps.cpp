@@ -45,7 +45,8 @@ torch::Tensor StackedMlps::prepare_backward(std::int64_t rows) {
   return layers_.back().deltas;
 }
 
-void StackedMlps::backward(GpuQueue& queue, std::int64_t learning_rows, const torch::Tensor& gradient) {
+void StackedMlps::backward(GpuQueue& queue, std::int64_t learning_rows, const torch::Tensor& gradient,
+                           const torch::Tensor& d_features) {
   for (auto layer = layers_.rbegin(); layer != layers_.rend(); ++layer) {
     queue.fork([&] {
       torch::Tensor sums = matrices_in(gradient, layer->place);
@@ -54,6 +55,7 @@ void StackedMlps::backward(GpuQueue& queue, std::int64_t learning_rows, const to
     const auto below = layer + 1;
     if (below == layers_.rend()) break;
     torch::bmm_out(below->deltas, layer->deltas, layer->weights.narrow(1, 0, layer->place.inputs).mT());
+    if (layer == layers_.rbegin() && d_features.defined()) below->deltas.add_(d_features);
     const torch::Tensor activations = below->outputs.narrow(1, 0, below->deltas.size(1));
     if (activation_ == Activation::kTanh) {
       torch::tanh_backward_out(below->deltas, below->deltas, activations);

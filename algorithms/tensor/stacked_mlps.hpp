@@ -25,12 +25,16 @@ class StackedMlps {
   // Returns [mlps][rows][outputs], which the next call overwrites.
   const torch::Tensor& forward();
 
+  // After forward(), the last hidden activations, [mlps][rows][features].
+  const torch::Tensor& features() const { return layers_[layers_.size() - 2].outputs; }
+
   // Makes room for the backward passes of the first `rows`. Returns where the caller writes the derivatives by their
   // outputs, [mlps][rows][outputs].
   torch::Tensor prepare_backward(std::int64_t rows);
   // Passes those derivatives back. A side branch of `queue` writes the gradient of the first `learning_rows` into the
-  // flat `gradient`.
-  void backward(GpuQueue& queue, std::int64_t learning_rows, const torch::Tensor& gradient);
+  // flat `gradient`. `d_features`, if defined, are further derivatives by features().
+  void backward(GpuQueue& queue, std::int64_t learning_rows, const torch::Tensor& gradient,
+                const torch::Tensor& d_features = {});
   // After backward(), the derivatives by the inputs from `first_input` on, of the rows from `first_row` on. They are
   // summed over the MLPs.
   torch::Tensor input_derivatives(std::int64_t first_row, std::int64_t first_input) const;

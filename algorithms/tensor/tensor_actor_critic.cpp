@@ -36,7 +36,7 @@ class GpuActorCritic final : public GpuRolloutLearner {
     const auto outputs = network().forward(network().inputs(segment().observations));
     const torch::Tensor values = outputs.values.squeeze(1);
     const PolicyTerms policy =
-        policy_terms(layout().spec.action_kind, outputs.heads, network().log_std(), segment().actions);
+        policy_terms(layout().spec.action_kind, outputs.heads, outputs.log_stds, segment().actions);
     write_targets(values.detach(), policy.log_probs.detach());
     const torch::Tensor policy_loss = -(advantages() * policy.log_probs).mean();
     const torch::Tensor value_loss = (values - returns()).square().mean();

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "algorithms/tensor/tensor_device.hpp"
+#include "algorithms/tensor/tensor_policy.hpp"
 
 namespace prl {
 
@@ -179,9 +180,15 @@ TensorNetwork::Outputs TensorNetwork::forward(const torch::Tensor& observations,
     states.push_back(run_core(stack, features.back(), *sequences));
     features.back() = states.back().narrow(1, 0, layout_->cores[stack].width());
   }
-  return {apply(policy_head(), run_layers(layout_->branches[0], features.front())),
-          apply(value_head(), run_layers(layout_->branches[1], features.back())),
-          states.empty() ? torch::Tensor() : torch::cat(states, 1).detach()};
+  const torch::Tensor policy_features = run_layers(layout_->branches[0], features.front());
+  return {apply(policy_head(), policy_features), apply(value_head(), run_layers(layout_->branches[1], features.back())),
+          states.empty() ? torch::Tensor() : torch::cat(states, 1).detach(), log_stds(policy_features)};
+}
+
+// On-policy algorithms hold the features constant (algorithms/networks/policy_deviations.hpp).
+torch::Tensor TensorNetwork::log_stds(const torch::Tensor& features) const {
+  if (!layout_->spec.sde) return log_std_;
+  return state_dependent_log_stds(features.detach(), log_std_.view({-1, layout_->spec.head_size}));
 }
 
 torch::Tensor TensorNetwork::heads(const torch::Tensor& observations) const {

@@ -31,9 +31,10 @@ void copy_out(CopyPurpose purpose, const torch::Tensor& tensor, float* target);
 class TensorNetwork {
  public:
   struct Outputs {
-    torch::Tensor heads;        // [rows][head_size]
-    torch::Tensor values;       // [rows][1]
-    torch::Tensor states = {};  // [rows][state_size] after each row, of a recurrent network
+    torch::Tensor heads;          // [rows][head_size]
+    torch::Tensor values;         // [rows][1]
+    torch::Tensor states = {};    // [rows][state_size] after each row, of a recurrent network
+    torch::Tensor log_stds = {};  // [head_size] of a Gaussian policy, or [rows][head_size] with gSDE
   };
   struct Layer {
     DenseLayer place;
@@ -61,8 +62,6 @@ class TensorNetwork {
 
   // All layers: the convolutions, the stacks, the branches, the LSTMs, the heads.
   const std::vector<Layer>& layers() const { return layers_; }
-  // [head_size] of a Gaussian policy, else undefined.
-  const torch::Tensor& log_std() const { return log_std_; }
 
  private:
   torch::Tensor convolve(const torch::Tensor& pixels, std::size_t first_layer, std::size_t layers) const;
@@ -71,6 +70,7 @@ class TensorNetwork {
   // `own`: a stack or a branch of the layout.
   torch::Tensor run_layers(const std::vector<DenseLayer>& own, torch::Tensor x) const;
   torch::Tensor apply(const Layer& layer, const torch::Tensor& x) const;
+  torch::Tensor log_stds(const torch::Tensor& features) const;
   const Layer& policy_head() const { return layers_[layers_.size() - 2]; }
   const Layer& value_head() const { return layers_.back(); }
 

@@ -12,7 +12,10 @@ struct PolicyTerms {
   torch::Tensor entropy;    // [rows]
 };
 
-// `heads` [rows][head_size], `log_std` [head_size] of a Gaussian policy, `actions` [rows][action_size].
+// gSDE's log standard deviations (core/policies/state_dependent_noise.hpp), [rows][actions].
+torch::Tensor state_dependent_log_stds(const torch::Tensor& features, const torch::Tensor& log_sigmas);
+
+// `heads` [rows][head_size], `log_std` [head_size] or like the heads, `actions` [rows][action_size].
 PolicyTerms policy_terms(ActionKind kind, const torch::Tensor& heads, const torch::Tensor& log_std,
                          const torch::Tensor& actions);
 

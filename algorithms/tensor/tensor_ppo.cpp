@@ -93,7 +93,7 @@ class GpuPpo final : public GpuRolloutLearner {
     const auto outputs = network().forward(network().inputs(segment().observations));
     take_own_values(outputs.values.squeeze(1));
     const PolicyTerms policy =
-        policy_terms(layout().spec.action_kind, outputs.heads, network().log_std(), segment().actions);
+        policy_terms(layout().spec.action_kind, outputs.heads, outputs.log_stds, segment().actions);
     proximal_log_probs_.copy_(policy.log_probs);
     const torch::Tensor& behaviour = segment().log_probs;
     if (correction_ == LagCorrection::kBounded) {
@@ -177,7 +177,7 @@ class GpuPpo final : public GpuRolloutLearner {
     const PpoLossSetting& loss = setting_.loss;
     const torch::Tensor clip = inputs_[0];
     const auto outputs = network().forward(network().inputs(segment().observations.index_select(0, rows)));
-    const PolicyTerms policy = policy_terms(layout().spec.action_kind, outputs.heads, network().log_std(),
+    const PolicyTerms policy = policy_terms(layout().spec.action_kind, outputs.heads, outputs.log_stds,
                                             segment().actions.index_select(0, rows));
     const torch::Tensor log_ratios = policy.log_probs - proximal_log_probs_.index_select(0, rows);
     const torch::Tensor ratios = log_ratios.exp();

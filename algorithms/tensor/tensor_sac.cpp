@@ -14,6 +14,7 @@
 #include "algorithms/tensor/gpu_replay_learner.hpp"
 #include "algorithms/tensor/stacked_mlps.hpp"
 #include "algorithms/tensor/tensor_normalisation.hpp"
+#include "algorithms/tensor/tensor_policy.hpp"
 #include "core/policies/action_distribution.hpp"
 #include "core/policies/squashed_policy.hpp"
 
@@ -50,7 +51,7 @@ class GpuSac final : public GpuReplayLearner {
  private:
   // Of the actions at s and at s', [2][rows][action_size] each.
   struct Sample {
-    torch::Tensor raw_log_stds;
+    torch::Tensor heads;  // the means, and without gSDE the log standard deviations too, before their clipping
     torch::Tensor log_stds;
     torch::Tensor noise;
     torch::Tensor offsets;  // from the means
@@ -93,8 +94,9 @@ class GpuSac final : public GpuReplayLearner {
     torch::mul_out(d_errors, errors, d_error_);
     queue().fork([&] { add_sums(errors, entropies[0], policy_values, alpha); });
     critics_.backward(queue(), rows(), flat_gradient());
-    pass_back_sample(sample, critics_.input_derivatives(rows(), state_size_), d_entropy);
-    policy_.backward(queue(), rows(), flat_gradient());
+    const torch::Tensor d_features =
+        pass_back_sample(sample, critics_.input_derivatives(rows(), state_size_), d_entropy);
+    policy_.backward(queue(), rows(), flat_gradient(), d_features);
     queue().join();
 
     if (computes_only_gradient()) return;
@@ -105,13 +107,19 @@ class GpuSac final : public GpuReplayLearner {
   // The policy of core/policies/squashed_policy.hpp. Its actions go to the critics' inputs.
   Sample sample_actions(const torch::Tensor& observations) {
     policy_inputs_.narrow(2, 0, state_size_).copy_(observations);
-    const torch::Tensor heads = policy_.forward().view({2, rows(), 2 * action_size_});
     Sample sample;
-    sample.raw_log_stds = heads.slice(2, action_size_);
-    sample.log_stds = sample.raw_log_stds.clamp(clipped_log_std(-INFINITY), clipped_log_std(INFINITY));
+    sample.heads = policy_.forward().view({2, rows(), -1});
+    torch::Tensor means = sample.heads.narrow(2, 0, action_size_);
+    if (layout().spec.sde) {
+      means = means.clamp(clipped_sde_mean(-INFINITY), clipped_sde_mean(INFINITY));
+      sample.log_stds = state_dependent_log_stds(policy_.features()[0], of_log_sigmas(weights())).view_as(means);
+    } else {
+      sample.log_stds =
+          sample.heads.slice(2, action_size_).clamp(clipped_log_std(-INFINITY), clipped_log_std(INFINITY));
+    }
     sample.noise = numbers().view({2, rows(), action_size_});
     sample.offsets = sample.log_stds.exp().mul_(sample.noise);
-    sample.unsquashed = heads.narrow(2, 0, action_size_) + sample.offsets;
+    sample.unsquashed = means + sample.offsets;
     torch::Tensor sampled = actions().slice(0, 1);
     torch::tanh_out(sampled, sample.unsquashed);
     return sample;
@@ -126,13 +134,31 @@ class GpuSac final : public GpuReplayLearner {
   }
 
   // d log pi / d u = 2 tanh(u) at constant noise, and d log pi / d log sigma = -1 at constant u.
-  void pass_back_sample(const Sample& sample, const torch::Tensor& d_actions, const torch::Tensor& d_entropy) const {
+  // With gSDE, it returns the derivatives by the policy's features.
+  torch::Tensor pass_back_sample(const Sample& sample, const torch::Tensor& d_actions,
+                                 const torch::Tensor& d_entropy) const {
     const torch::Tensor sampled = actions()[1];
     torch::Tensor d_means = d_heads_.narrow(1, 0, action_size_);
     torch::addcmul_out(d_means, torch::tanh_backward(d_actions, sampled), sampled, d_entropy, -2.0);
-    torch::Tensor d_log_stds = d_heads_.slice(1, action_size_);
-    torch::hardtanh_backward_out(d_log_stds, d_entropy.addcmul(d_means, sample.offsets[0]), sample.raw_log_stds[0],
+    const torch::Tensor d_log_stds = d_entropy.addcmul(d_means, sample.offsets[0]);
+    if (layout().spec.sde) {
+      torch::hardtanh_backward_out(d_means, d_means, sample.heads[0], clipped_sde_mean(-INFINITY),
+                                   clipped_sde_mean(INFINITY));
+      return pass_back_deviations(sample.log_stds[0], d_log_stds);
+    }
+    torch::Tensor d_unclipped = d_heads_.slice(1, action_size_);
+    torch::hardtanh_backward_out(d_unclipped, d_log_stds, sample.heads[0].slice(1, action_size_),
                                  clipped_log_std(-INFINITY), clipped_log_std(INFINITY));
+    return {};
+  }
+
+  // The derivatives of algorithms/networks/policy_deviations.hpp. Writes those by log sigma, and returns the features'.
+  torch::Tensor pass_back_deviations(const torch::Tensor& log_stds, const torch::Tensor& d_log_stds) const {
+    const torch::Tensor features = policy_.features()[0].narrow(0, 0, rows());
+    const torch::Tensor squared_sigmas = (2.0 * of_log_sigmas(weights())).exp_();
+    const torch::Tensor over_variances = d_log_stds * (-2.0 * log_stds).exp_();
+    of_log_sigmas(flat_gradient()).copy_(features.square().t().mm(over_variances).mul_(squared_sigmas));
+    return over_variances.mm(squared_sigmas.t()).mul_(features);
   }
 
   // Also writes the temperature's gradient.
@@ -164,6 +190,10 @@ class GpuSac final : public GpuReplayLearner {
   torch::Tensor actions() const { return critic_inputs_.narrow(2, state_size_, action_size_); }
   torch::Tensor of_critics(const torch::Tensor& flat) const {
     return flat.slice(0, static_cast<std::int64_t>(layout().acting_count));
+  }
+  torch::Tensor of_log_sigmas(const torch::Tensor& flat) const {
+    const auto first = static_cast<std::int64_t>(layout().log_std_offset);
+    return flat.narrow(0, first, static_cast<std::int64_t>(layout().log_std_count)).view({-1, action_size_});
   }
   torch::Tensor of_temperature(const torch::Tensor& flat) const {
     return flat.narrow(0, static_cast<std::int64_t>(layout().log_temperature_offset), 1);

@@ -73,18 +73,18 @@ void require_images(const RunConfiguration& c) {
                   c.environment, c.algorithm(), kMeasureOwnTrainer));
 }
 
-// Sets --backpropagation autograd, so that the record says what computed the gradients.
-void choose_autograd(RunConfiguration& c) {
-  constexpr auto kAutograd = static_cast<std::size_t>(Backpropagation::kAutograd);
+// Sets --backpropagation, so that the record says what computed the gradients.
+void choose_backpropagation(RunConfiguration& c, Backpropagation kind) {
+  const auto index = static_cast<std::size_t>(kind);
   for (const SettingField& field : fields_of(c.rule)) {
     if (field.name != "backpropagation") continue;
     const auto& choice = std::get<ChoiceField>(field.value);
     const bool is_typed = c.settings.given("--backpropagation") && c.checkpoint.resume.empty();
-    if (is_typed && choice.index() != kAutograd) {
+    if (is_typed && choice.index() != index) {
       throw UsageError(
           "--backpropagation flat has its layers and convolutions only on the CPU: omit it, or --device cuda");
     }
-    choice.choose(kAutograd);
+    choice.choose(index);
   }
 }
 
@@ -342,7 +342,12 @@ RunConfiguration configure(const Settings& settings, const std::string& actor_pl
   const EnvironmentInfo info = open_environment_of_run(c);
   RulePreset preset = choose_preset(info, c);
   apply_preset(preset, info, c);
-  if (c.network.device != Device::kCpu) choose_autograd(c);
+  if (c.network.device != Device::kCpu) {
+    choose_backpropagation(c, Backpropagation::kAutograd);
+  } else if (c.network.sde && !c.checkpoint.resume.empty()) {
+    // A GPU's checkpoint names autograd, which has no gSDE on the CPU.
+    choose_backpropagation(c, Backpropagation::kFlat);
+  }
   fit_network(c);
   rescale_actions_if_needed(c);
   take_module(c);

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "algorithms/descriptor.hpp"
+#include "runner/config/learner_choice.hpp"
 #include "runner/config/validation_parts.hpp"
 
 namespace prl {
@@ -62,7 +63,10 @@ void validate_environment(const RunConfiguration& c) {
   require(!info.image || !c.network.sde,
           "a convolutional network has no state-dependent exploration: give --sde false");
   if (c.network.device != Device::kCpu) {
-    require(!c.network.sde, "--device cuda has no state-dependent exploration: give --sde false");
+    const LearnerChoice learner = learner_on_device(c);
+    require(!c.network.sde || learner.name == "tensors",
+            fmt::format("--device cuda has no state-dependent exploration in this run, because {}: give --sde false",
+                        learner.reason));
     require(
         !mode.central_learner || c.learner_threads <= c.shards,
         "--device cuda computes all networks of a shard together: omit --learner-threads, or give as many --shards");

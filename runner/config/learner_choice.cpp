@@ -21,6 +21,7 @@ LearnerChoice automatic_learner(const RunConfiguration& c) {
     if (!c.mode.needs_gpu) return {"processor", "the CPU runs the kernels"};
     if (const std::string obstacle = why_no_torch_gpu(); !obstacle.empty()) return {"processor", obstacle};
   }
+  if (c.algorithm() != "ppo") return {"libtorch", "prl's kernel has only PPO's loss"};
   const std::string not_in_kernels = why_not_in_kernels(c);
   if (not_in_kernels.empty()) return {"kernels", "it needs the fewest launches for an update"};
   return {"libtorch", "PPO's kernel cannot take this run (" + not_in_kernels + ")"};

@@ -82,7 +82,9 @@ void validate_actions(const RunConfiguration& c, const ModeDescriptor& mode) {
   require(c.network.agents == 0 || can.multi_agent,
           fmt::format("{} is a multi-agent environment, and {} has one agent: give --algorithm ippo or mappo, or {}",
                       c.environment, c.algorithm(), kMeasureOwnTrainer));
-  require(!c.network.sde || can.why_not_sde.empty(), fmt::format("--sde with {}: {}", c.algorithm(), can.why_not_sde));
+  const bool may_use_tensors = c.network.device != Device::kCpu && can.why_not_on_tensors.empty();
+  require(!c.network.sde || can.why_not_sde.empty() || may_use_tensors,
+          fmt::format("--sde with {}: {}", c.algorithm(), can.why_not_sde));
   require(!c.network.sde || !mode.collects_on_gpu,
           "--collect gpu has no state-dependent exploration: give --sde false");
   const std::string_view reason = why_not(c.algorithm(), c.network.action_kind);

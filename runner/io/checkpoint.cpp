@@ -89,8 +89,8 @@ void write_with_module(const std::filesystem::path& path, const RunConfiguration
 bool may_differ(const std::string& name, CheckpointUse use, const RunConfiguration& c) {
   if (kOfParameters.contains(name)) return false;
   if (use == CheckpointUse::kLearnerFrom || name == "/solved_return") return true;
-  // A run of the CPU may go on with --device cuda, which has only autograd.
-  if (name == "/hyperparameters/backpropagation" && c.network.device != Device::kCpu) return true;
+  // A run of the CPU may go on with --device cuda, which has only autograd. With gSDE, the CPU has none.
+  if (name == "/hyperparameters/backpropagation" && (c.network.device != Device::kCpu || c.network.sde)) return true;
   return !c.checkpoint.learner_from.empty() && (name == "/seed" || name.rfind("/hyperparameters/", 0) == 0);
 }
 

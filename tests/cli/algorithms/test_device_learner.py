@@ -16,6 +16,7 @@ ANNEALED = "--anneal-learning-rate true --anneal-clip true"
 TRUNCATED = "--env Pendulum-v1 --envs 2 --steps-per-round 500"
 # The GPU shuffles its own rollouts in another order than the CPU, which one minibatch does not show.
 WHOLE_ROUND = f"--minibatch {ROUND_STEPS} --epochs 2"
+SDE = "--sde true --initial-log-std -2"
 PROCESSES = "--collect processes --workers 2"
 SAC = f"--algorithm sac --env Pendulum-v1 {SHORT_REPLAY}"
 DQN = f"--algorithm dqn {SHORT_REPLAY}"
@@ -90,8 +91,12 @@ def assert_same_learning(folder, record, expected):
         (f"{PRIORITISED} --double-q false --td-loss squared --target-interval 5", "tensors"),
         (f"{DQN} --collect threads --schedule async --publish-weights false", "tensors"),
         (f"{SOFT_DQN} --shards 2 --learner-threads 2", "autograd"),
+        (f"{TRUNCATED} {NORMALISED} {SDE} --lag 1 --epochs 2 --entropy-coefficient 0.01", "tensors"),
+        (f"--algorithm a2c --env Hopper-v5 {SDE} --trunk shared {PROCESSES}", "tensors"),
+        (f"{SAC} {SDE} --hidden 17,9", "tensors"),
+        (f"--algorithm sac --env Hopper-v5 {SHORT_REPLAY} {SDE} --activation tanh", "tensors"),
     ],
-    ids=range(36),
+    ids=range(40),
 )
 def test_device_cuda_learns_what_the_cpu_learns(tmp_path, options, learner):
     expected = train(tmp_path, options, RUN, "--save-policy cpu")
@@ -275,8 +280,9 @@ def test_a_backward_pass_runs_in_a_thread_with_a_cuda_context(tmp_path):
         (f"{TRPO} --env CartPole-v1", "autograd"),
         (SOFT_DQN, "tensors"),
         (PRIORITISED, "tensors"),
+        (f"--env Pendulum-v1 {SDE} --epochs 2", "tensors"),
     ],
-    ids=range(9),
+    ids=range(10),
 )
 def test_a_checkpoint_goes_on_with_either_device(tmp_path, options, learner):
     def resume(*more):
@@ -309,7 +315,7 @@ def test_a_preset_with_one_environment_gets_one_for_each_worker(tmp_path):
         ("--device cuda:x", "cuda:1"),
         ("--device cuda:-1", "cuda:1"),
         ("--device cuda:1", "cuda:0"),
-        ("--device cuda --sde true", "--sde false"),
+        ("--device cuda --sde true --shards 2", "--sde false"),
         (f"--device cuda {SAC} --learner-threads 2 --shards 1", "--learner-threads"),
         ("--device cuda --trunk separate --learner-threads 2 --shards 1", "--learner-threads"),
     ],
