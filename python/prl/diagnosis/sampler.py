@@ -16,7 +16,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from prl.launcher import processes_of_session
+from prl.launcher import processes_of_session, shared_watchdog
 
 _WANTED_SAMPLES, _LOWEST_RATE, _HIGHEST_RATE = 1500, 10, 100
 _MOST_PAUSES = 150  # pauses per second, over all processes
@@ -83,8 +83,12 @@ class Sampler:
         command = [self._program, "record", "--pid", str(process), "--rate", str(rate)]
         command += ["--subprocesses", "--threads", "--idle", "--full-filenames"]
         command += ["--format", "raw", "--output", str(self._output)]
+        # py-spy must die with prl too: even a killed script cannot end while its tracer holds it.
+        variables = os.environ | shared_watchdog().mark(interrupt=False)
         with self._errors.open("wb") as errors:
-            self._process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=errors)
+            self._process = subprocess.Popen(
+                command, env=variables, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=errors
+            )
         assert self._process.stdout
         select.select([self._process.stdout], [], [], _PATIENCE_SECONDS)
 

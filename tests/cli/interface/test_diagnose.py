@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -22,6 +23,7 @@ from prl.diagnosis.script import Script, scratch_folder, why_no_overlay
 from prl.diagnosis.system import cpu_quota
 from prl.errors import Error
 from prl.measuring.clock import Budget
+from prl.watchdog import send
 from tests.quality.diagnosis.__main__ import edited
 
 SB3 = """
@@ -293,13 +295,17 @@ def test_the_edited_text_runs_under_the_original_names(diagnose, tmp_path):
         assert subprocess.check_output(words, text=True, start_new_session=True) == f"edited {tmp_path}/train.py\n"
 
 
-def test_the_script_dies_with_prl(diagnose, tmp_path):
+def test_the_script_and_its_sampler_die_with_prl(diagnose, tmp_path):
     mark = f"mark-{os.getpid()}"
+    scratch = f"{tmp_path}/prl-diagnose-"
     words = [PRL, "diagnose", "--yes", "--python", sys.executable, "train.py", mark]
     with subprocess.Popen(words, stderr=subprocess.PIPE, env={**os.environ, "TMPDIR": str(tmp_path)}) as own:
         assert any(line.startswith(b"watching") for line in own.stderr)
+        # A stopped sampler stands for one that hangs while it holds the script.
+        send((int(file.parent.name) for file in processes_with(scratch)), signal.SIGSTOP)
         own.kill()
-    assert eventually(lambda: not processes_with(mark)) and not Path("finally").exists()
+    assert eventually(lambda: not processes_with(mark) and not processes_with(scratch))
+    assert not Path("finally").exists()
 
 
 def test_errors_of_the_script_and_of_the_user(diagnose, tmp_path, capsys):
