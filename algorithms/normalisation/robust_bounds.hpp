@@ -15,7 +15,7 @@
 // offset, or come only at the end of a long episode.
 //
 // A rare large reward may be what the task is about, and u must follow it before the policy has settled without it. So a
-// reward enters G clipped at 100 u. Only one beyond 10,000 u is taken for invalid, and enters G clipped at 10 u.
+// reward enters G clipped at 100 u. Only one beyond a million u is taken for invalid, and enters G clipped at 10 u.
 //
 // Source: Huber's proposal 2, in "Robust estimation of a location parameter" (1964), with one step for each batch.
 #pragma once
@@ -33,6 +33,7 @@ namespace prl {
 // The input layer clips at the same distance, so the statistics are those of what the network sees.
 inline constexpr auto kSampleReach = static_cast<double>(kNormalisedBound);
 inline constexpr double kRareRewardReach = 100.0;
+inline constexpr double kLargestRealReward = 1e6;
 // For the learner. A rare large reward may decide which action is best, so it is clipped later than in the statistics.
 inline constexpr float kRobustRewardBound = 10'000.0F;
 // A replay buffer repeats an invalid reward for the whole run. With 1,000, three of them kept SAC from learning.
@@ -49,7 +50,7 @@ inline SampleBounds bounds_around(double low, double high, double scale) {
 }
 
 inline double clipped_for_return(double reward, double unit) {
-  const bool is_invalid = std::abs(reward) > static_cast<double>(kRobustRewardBound) * unit;
+  const bool is_invalid = std::abs(reward) > kLargestRealReward * unit;
   const double reach = (is_invalid ? kSampleReach : kRareRewardReach) * unit;
   return std::clamp(reward, -reach, reach);
 }

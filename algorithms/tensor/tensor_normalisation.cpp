@@ -57,7 +57,7 @@ torch::Tensor clipped_around(const torch::Tensor& samples, const torch::Tensor& 
 }
 
 torch::Tensor clipped_for_return(const torch::Tensor& rewards, const torch::Tensor& unit) {
-  const torch::Tensor is_invalid = rewards.abs() > unit * kRobustRewardBound;
+  const torch::Tensor is_invalid = rewards.abs() > unit * kLargestRealReward;
   const torch::Tensor reach = torch::where(is_invalid, unit * kSampleReach, unit * kRareRewardReach);
   return rewards.clamp(-reach, reach);
 }

@@ -21,6 +21,8 @@ constexpr float kInvalid = -0x1p30F;
 // Of the step with this number in the run.
 using Signal = std::function<float(int step)>;
 
+float invalid_in(float unit) { return kInvalid * std::max(unit, 1.0F); }
+
 float sign_of(int step) { return step % 2 == 0 ? 1.0F : -1.0F; }
 
 prl::NetworkLayout robust_layout() {
@@ -73,9 +75,9 @@ Measured measured(int rounds, const Signal& observation, const Signal& reward, i
 }  // namespace
 
 TEST_CASE("An outlier hardly moves robust statistics, in any round and in any unit") {
-  const float unit = GENERATE(1e-15F, 1.0F, 1e4F);
+  const float unit = GENERATE(1e-15F, 1.0F, 1e6F);
   const int invalid_step = GENERATE(0, kSteps + 5);
-  const Signal signal = [&](int step) { return step == invalid_step ? kInvalid : unit * sign_of(step); };
+  const Signal signal = [&](int step) { return step == invalid_step ? invalid_in(unit) : unit * sign_of(step); };
   const Measured seen = measured(8, signal, signal);
   CHECK(std::abs(seen.mean) < 0.01 * static_cast<double>(unit));
   CHECK(seen.deviation == Approx(unit).epsilon(0.06));
@@ -83,11 +85,11 @@ TEST_CASE("An outlier hardly moves robust statistics, in any round and in any un
 }
 
 TEST_CASE("An outlier among the first values of a sparse signal counts as ten times their size, in any unit") {
-  const float unit = GENERATE(1e-15F, 1.0F, 1e4F);
+  const float unit = GENERATE(1e-15F, 1.0F, 1e6F);
   const int silent_rounds = GENERATE(0, 2);
   const Signal signal = [&](int step) {
     const int since = step - silent_rounds * kSteps;
-    if (since == 1) return kInvalid;
+    if (since == 1) return invalid_in(unit);
     return since >= 0 && since % 10 == 0 ? unit * sign_of(since / 10) : 0.0F;
   };
   const Measured seen = measured(silent_rounds + 1, signal, signal);
@@ -123,11 +125,11 @@ TEST_CASE("Robust statistics follow a range that grows") {
 }
 
 TEST_CASE("The scale of rewards reaches the deviation of a rare jackpot within a few of them") {
-  constexpr int kRounds = 4;
-  constexpr float kJackpot = 2000.0F;
-  const Signal lottery = [](int step) { return step % kSteps == 0 ? kJackpot : 1.0F; };
-  const double deviation = static_cast<double>(kJackpot) / std::sqrt(kSteps);
-  CHECK(1.0 / measured(kRounds, sign_of, lottery).reward_scale > deviation / 2);
+  const float jackpot = GENERATE(2000.0F, 500'000.0F);
+  const int rounds = jackpot < 1e4F ? 4 : 20;
+  const Signal lottery = [&](int step) { return step % kSteps == 0 ? jackpot : 1.0F; };
+  const double deviation = static_cast<double>(jackpot) / std::sqrt(kSteps);
+  CHECK(1.0 / measured(rounds, sign_of, lottery).reward_scale > deviation / 2);
 }
 
 TEST_CASE("A constant has a variance of exactly 0, and rewards with an offset are scaled by their size") {

@@ -61,6 +61,12 @@ def test_a2c_does_not_give_up_a_rare_jackpot_that_pays_more(tmp_path):
     assert sum(policy.predict(np.float32([[-1], [1]])).any() for policy in policies) >= 4
 
 
+def test_ppo_does_not_give_up_a_huge_jackpot(tmp_path):
+    task = f"{ENVS}:Lottery --env-arg jackpot=200000 --steps 30k"
+    policies = [learned_policy(tmp_path, f"{task} --seed {seed}") for seed in range(1, 6)]
+    assert sum(policy.predict(np.float32([[-1], [1]])).any() for policy in policies) >= 3
+
+
 def test_a_reward_after_300_steps_is_learned(tmp_path):
     assert tells_high_from_low(learned_policy(tmp_path, f"{ENVS}:LateGauge"))
 
