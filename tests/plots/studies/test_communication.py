@@ -5,13 +5,7 @@ import math
 import pytest
 
 from experiments.programs.codec_costs import costs_of
-from prl.suite.plots.communication import (
-    Cost,
-    bytes_to_target,
-    crossover_bytes_per_second,
-    exchange_model_seconds,
-    median_cost,
-)
+from prl.suite.plots.communication import Cost, bytes_to_target, crossover_bytes_per_second, exchange_model_seconds
 
 FLOATS = 250_000  # a megabyte
 
@@ -23,11 +17,9 @@ def test_at_the_crossover_both_take_the_same_time():
     assert exchange_model_seconds(FLOATS, cost, rate) == pytest.approx(exchange_model_seconds(FLOATS, None, rate))
 
 
-@pytest.mark.parametrize(("codec", "decodings"), [("power-sgd:4", 1), ("random-k:0.01", 1), ("top-k:0.01", 2)])
-def test_only_the_sum_of_a_linear_codec_is_decoded(codec, decodings):
-    measured = {"encode_seconds": 30e-6, "decode_seconds": 20e-6, "encoded_bytes": 1e5}
-    cost = median_cost([{"codecs": {codec: {str(FLOATS): measured}}}], codec, FLOATS)
-    assert exchange_model_seconds(FLOATS, cost, 1e9) == pytest.approx(30e-6 + 1e5 / 1e9 + decodings * 20e-6)
+def test_factors_are_multiplied_once():
+    factors = Cost(encode_seconds=30e-6, decode_seconds=20e-6, encoded_bytes=1e5, decoded_once=True)
+    assert exchange_model_seconds(FLOATS, factors, 1e9) == pytest.approx(30e-6 + 1e5 / 1e9 + 20e-6)
 
 
 def test_a_codec_that_makes_a_gradient_larger_never_wins():
