@@ -133,7 +133,9 @@ def test_the_gpu_learns_on_the_kernels_memory_what_the_cpu_learns(tmp_path, opti
 def test_a_faulty_graph_is_reported_and_changes_no_result(tmp_path, options, fault):
     sound = train_on_stand_in(tmp_path, options, RUN)
     words = ["train", *small(options.split()), *options.split(), *RUN.split(), "--record", "run.json"]
-    outcome = run(words, tmp_path, program=STAND_IN, environment={"PRL_STAND_IN_GRAPHS": fault})
+    # A graph whose capture failed is never freed, on purpose.
+    variables = {"PRL_STAND_IN_GRAPHS": fault, "LSAN_OPTIONS": f"detect_leaks={int(fault != '1')}"}
+    outcome = run(words, tmp_path, program=STAND_IN, environment=variables)
     assert outcome.status == 0 and "CUDA graph" in outcome.errors
     record = read_json(tmp_path / "run.json")
     assert sound["gpu"]["graph_replays"] > 0 and sound["gpu"]["graph_fallbacks"] == 0
