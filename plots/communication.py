@@ -1,7 +1,7 @@
 """What worker 0 sends and spends in a round, and the bandwidth below which a codec saves time.
 
 Between two workers on a link of B bytes/s, a gradient of S bytes takes S / B seconds. Encoded into S_c bytes, it takes
-encode + S_c / B + 2 decode.
+encode + S_c / B + 2 decode, or one decode if the codec sums the encoded gradients.
 """
 
 from __future__ import annotations
@@ -73,16 +73,17 @@ class Cost:
     encode_seconds: float
     decode_seconds: float
     encoded_bytes: float
-    decoded_once: bool = False  # PowerSGD decodes only the sum, and other codecs decode every worker's gradient
+    decodings: float
 
     def computing_seconds(self) -> float:
-        return self.encode_seconds + (1 if self.decoded_once else 2) * self.decode_seconds
+        return self.encode_seconds + self.decodings * self.decode_seconds
 
 
 def median_cost(runs: Sequence[Record], codec: str, floats: int) -> Cost:
-    costs = [run["codecs"][codec][str(floats)] for run in runs]
-    medians = {key: float(np.median([cost[key] for cost in costs])) for key in costs[0]}
-    return Cost(**medians, decoded_once=codec.startswith("power-sgd"))
+    # Where a stored record has no decodings, its program summed only PowerSGD's factors.
+    unstated = {"decodings": 1 if codec.startswith("power-sgd") else 2}
+    costs = [unstated | run["codecs"][codec][str(floats)] for run in runs]
+    return Cost(**{key: float(np.median([cost[key] for cost in costs])) for key in costs[0]})
 
 
 def exchange_model_seconds(floats: int, cost: Cost | None, bytes_per_second: float) -> float:

@@ -3,7 +3,8 @@
     python -m experiments.programs.codec_costs --prl build/prl --codecs fp16,int8 --floats 10000,135000 --seed N --record FILE
 
 The record, of kind 'codec_costs', has under 'codecs' by name and number of floats `encode_seconds`, `decode_seconds` and
-`encoded_bytes` of one member's vector: medians over repetitions of Google Benchmark's real time.
+`encoded_bytes` of one member's vector: medians over repetitions of Google Benchmark's real time. `decodings` says how
+often each of two members decodes in an exchange.
 """
 
 from __future__ import annotations
@@ -44,6 +45,8 @@ def costs_of(document: dict[str, Any]) -> dict[str, dict[str, dict[str, float]]]
         entry[f"{direction}_seconds"] = 1e-9 * row["real_time"]
         if direction == "encode":
             entry["encoded_bytes"] = row["encoded_bytes"]
+        else:
+            entry["decodings"] = row["decodings"]
     return costs
 
 
