@@ -159,7 +159,7 @@ _SHAPES: dict[str, dict[str, Any]] = {
     ),
     "gossip_mixing": _fields("meetings parameters parameter_bytes", runs=[_MIXING]),
     "evaluate several": _fields("episodes workers", policies=[_EVALUATION], seconds=_fields("evaluating total")),
-    "codec_costs": {"codecs": {"*": {"*": _fields("encode_seconds decode_seconds encoded_bytes")}}},
+    "codec_costs": {"codecs": {"*": {"*": _fields("encode_seconds decode_seconds encoded_bytes decodings")}}},
     "pendulum_optimum": _fields(
         "horizon_steps grid actions interpolated_value",
         greedy_policy=_RETURN,
