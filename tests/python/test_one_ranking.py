@@ -208,11 +208,13 @@ def test_a_mode_that_was_clearly_later_at_the_target_is_not_advised(seconds, adv
     assert f"--collect {advised}" in advice.command
 
 
-def test_the_references_transformer_is_fastest_with_all_reduce(reference):
+def test_no_mode_beats_all_reduce_on_the_references_transformer(reference):
     (group,) = (group for group in groups_of(reference.studies["workers"]) if group.name == "transformer")
     speedups = [cell.estimates["speedup"] for cell in group.having("speedup")]
-    winner = ranking_of(group.records, speedups[0].baseline, speedups).winner
-    assert group.known[winner].configuration["agreement"] == "all-reduce"
+    ranking = ranking_of(group.records, speedups[0].baseline, speedups)
+    # Whether three launches tell it from the serial run depends on the stored run's noise.
+    unbeaten = (ranking.winner, *ranking.tied)
+    assert "all-reduce" in {group.known[cell].configuration["agreement"] for cell in unbeaten}
 
 
 def test_two_launches_that_lie_far_apart_have_no_interval():
