@@ -55,7 +55,7 @@ void decode(benchmark::State& state, const CodecSetting& setting, std::size_t co
     loop.decode();
     benchmark::ClobberMemory();
   }
-  // Between two members. Factors and a linear codec's values are summed first, and only their sum is decoded.
+  // Each of two members decodes both gradients, or only their sum if the codec's factors or values can be added.
   state.counters["decodings"] = setting.sums_factors() || setting.is_linear() ? 1.0 : 2.0;
   require_decoding(state, kept_values(setting, count), loop.encoded_bytes());
   count_floats(state, count);
