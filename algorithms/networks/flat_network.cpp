@@ -166,15 +166,14 @@ Relay* FlatNetwork::relay_for(const Stack& stack, int rows, int pieces) const {
 }
 
 void FlatNetwork::relay_gradient(Stack& stack, std::span<const HeadOutputs> heads, BlockRows rows,
-                                 std::span<float> gradient, bool adds, Relay& relay, Piece piece) {
+                                 std::span<float> gradient, bool adds, Relay& relay, int piece) {
   stack.layers.relay_gradient(rows, gradient, adds, relay, piece);
   float* scratch = stack.head_scratch.data();
   for (const HeadOutputs& each : heads) {
     const float* const features = features_of_head(each.index) + area(rows.first, each.head.inputs);
     const float* const d_outputs = each.d_outputs + area(rows.first, each.head.outputs);
     branches_[each.index].relay_gradient(rows, gradient, adds, relay, piece);
-    relay.in_turn(piece.index,
-                  [&] { head_gradient(each.head, features, d_outputs, rows.count, scratch, gradient, adds); });
+    relay.in_turn(piece, [&] { head_gradient(each.head, features, d_outputs, rows.count, scratch, gradient, adds); });
     scratch += each.head.weight_count();
   }
 }
@@ -195,7 +194,7 @@ void FlatNetwork::backward_part(int part, const float* parameters, const float* 
       parallel_pieces(pieces, [&](Piece piece) {
         const BlockRows own = rows_of_piece(piece, block);
         pass_back_rows(stack, heads, parameters, own, gradient);
-        relay_gradient(stack, heads, own, gradient, adds || piece.index > 0, *relay, piece);
+        relay_gradient(stack, heads, own, gradient, adds || piece.index > 0, *relay, piece.index);
       });
       continue;
     }

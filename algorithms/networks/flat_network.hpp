@@ -78,7 +78,7 @@ class FlatNetwork final : public DifferentiableNetwork {
   // Null unless the pieces of a block should hand on the gradient, and not exchange their rows (hidden_layers.hpp).
   Relay* relay_for(const Stack& stack, int rows, int pieces) const;
   void relay_gradient(Stack& stack, std::span<const HeadOutputs> heads, BlockRows rows, std::span<float> gradient,
-                      bool adds, Relay& relay, Piece piece);
+                      bool adds, Relay& relay, int piece);
   const float* features_of_head(std::size_t head) const;
 
   NetworkLayout layout_;

@@ -58,17 +58,15 @@ void HiddenLayers::write_gradient(IndexSpan block, std::span<float> gradient, bo
   }
 }
 
-void HiddenLayers::relay_gradient(BlockRows rows, std::span<float> gradient, bool adds, Relay& relay,
-                                  Piece piece) const {
-  // A piece waits for one section of each piece before it. Many pieces therefore gain from sections of only two tiles,
-  // although the product is slower then.
-  const int inputs_of_section = piece.pieces > 4 ? 12 : 24;
+void HiddenLayers::relay_gradient(BlockRows rows, std::span<float> gradient, bool adds, Relay& relay, int piece) const {
+  // The next piece waits for one section, so sections are only a few tiles of the product.
+  constexpr int kInputsOfSection = 24;
   for (std::size_t l = 0; l < depth(); ++l) {
     const DenseLayer& layer = layers_[l];
     const float* const d_outputs = deltas_[l + 1].data() + area(rows.first_in_block, layer.outputs);
-    const int sections = (layer.inputs + inputs_of_section - 1) / inputs_of_section;
+    const int sections = (layer.inputs + kInputsOfSection - 1) / kInputsOfSection;
     for (int section = 0; section < sections; ++section) {
-      relay.in_turn(piece.index, [&] {
+      relay.in_turn(piece, [&] {
         dense_gradient(layer, values(l, rows.first), d_outputs, rows.count, gradient, adds, {section, sections});
       });
     }

@@ -57,7 +57,7 @@ class alignas(kCacheLineBytes) HiddenLayers {
   // Writes the piece's share of the layers' gradients, or with `adds` adds it to the sums of earlier blocks.
   void write_gradient(IndexSpan block, std::span<float> gradient, bool adds, Piece piece) const;
   // Adds the rows of a piece to all of the layers' gradients, after the pieces before it. Without `adds` it begins the sums.
-  void relay_gradient(BlockRows rows, std::span<float> gradient, bool adds, Relay& relay, Piece piece) const;
+  void relay_gradient(BlockRows rows, std::span<float> gradient, bool adds, Relay& relay, int piece) const;
   // Moves the activations of these rows, given in ascending order, to the rows from `first` on.
   void keep_rows(std::span<const int> rows, int first);
 

@@ -36,14 +36,7 @@ void gather(const float* from, int width, std::span<const int> rows, float* to) 
   } else if constexpr (Narrow > 1) {
     gather<Narrow - 1>(from, width, rows, to);
   } else {
-    // The hardware fetches the rest of a long row, once it has seen the start.
-    constexpr std::size_t kAhead = 8;
-    for (std::size_t i = 0; i < rows.size(); ++i) {
-      const float* const later = from + area(rows[std::min(i + kAhead, rows.size() - 1)], width);
-      __builtin_prefetch(later);
-      __builtin_prefetch(later + width - 1);
-      to = std::copy_n(from + area(rows[i], width), width, to);
-    }
+    for (const int row : rows) to = std::copy_n(from + area(row, width), width, to);
   }
 }
 
